@@ -2,6 +2,7 @@
  * What the host does for `withGossip`, beyond the public members of a bowl. No member is optional, so a new service
  * does not compile until each host offers it. traits.ts has the other direction.
  */
+import { OPEN_BOOK, type AddressBook } from './address-book.ts';
 import type { Bowl, Effect, MarkedData, ObjectExchange } from './agent.ts';
 import type { Clock } from './clock.ts';
 import type { PeerId } from './ids.ts';
@@ -20,6 +21,7 @@ export interface WrapperHost {
   readonly traits: Traits;
   /** The node's option `network`. */
   readonly network: string;
+  readonly addressBook: AddressBook;
   /** The node's clock, for use between events. Without a node, only `bowl.now` tells the time. */
   readonly clock: Clock | undefined;
   /** The bytes that count against `limits.maxLogBytes`. */
@@ -59,6 +61,7 @@ export interface HostedBowl extends Bowl {
 export const NO_HOST: WrapperHost = {
   traits: PLAIN_TRAITS,
   network: '',
+  addressBook: OPEN_BOOK,
   clock: undefined,
   logBytes: () => 0,
   exchange: () => undefined,

@@ -1,4 +1,5 @@
 /** Answers the host's questions on the user's friends: whom a message is owed, and who may be reached. */
+import type { Unreachable } from '../base/address-book.ts';
 import type { Trust } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';
@@ -15,6 +16,9 @@ export interface FriendStandingsPort {
   inviters(): readonly PeerId[];
   recordOf(peer: PeerId): PalRecord;
   devicesOf(peer: PeerId): readonly PeerId[];
+  /** Includes the heirs of a removed first device, whose id stays the person's. */
+  furtherDevicesOf(person: PeerId): readonly PeerId[];
+  labelled(label: string): readonly PeerId[];
 }
 
 export class FriendStandings implements FriendsLookup {
@@ -39,6 +43,34 @@ export class FriendStandings implements FriendsLookup {
       if (refusal === undefined) return 'owed';
       return refusal === 'not-a-pal' ? 'parted' : 'excluded';
     };
+  }
+
+  /** As {@link standingsUnder}, from this device's record alone. */
+  refusalOf(device: PeerId, config: unknown): Unreachable | undefined {
+    const { our, trust } = this.#port;
+    if (device === our || this.isOwn(device)) return 'own-device';
+    const { lists, theirs } = this.#port.recordOf(device);
+    const isInviter = this.inviters.includes(device);
+    if (lists === null && !isInviter) return this.isBlocked(device) ? 'blocked' : 'not-a-pal';
+    const policy = new HearTellPeerPolicy(our, trust);
+    policy.apply('meet', device);
+    if (theirs?.kind === 'hey') policy.apply('near', device);
+    const refusal = policy.refusal((config as GossipConfig).tell, device);
+    return refusal === 'not-mutual' && (isInviter || !this.#hasLeft(device)) ? undefined : refusal;
+  }
+
+  membersOf(label: string): readonly PeerId[] {
+    return this.#port.labelled(label);
+  }
+
+  /** The second look-up searches all friends, and is rarely needed. */
+  *devicesNamedBy(id: PeerId): Generator<PeerId> {
+    yield* this.devicesOf(id);
+    yield* this.#port.furtherDevicesOf(id);
+  }
+
+  personOf(peer: PeerId): PeerId | undefined {
+    return this.#port.trust.personOf?.(peer);
   }
 
   isAlone(): boolean {

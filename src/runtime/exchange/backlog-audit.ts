@@ -108,7 +108,8 @@ export class BacklogAudit {
     const last = account.isTold ? 0 : Math.min(to, this.#newestOwn);
     for (let number = rumors.from(account.auditedTo + 1); number <= last; number = rumors.from(number + 1)) {
       const slot = rumors.slotOf(number);
-      if (!this.#isOwn(slot) || (pal !== undefined && this.#isExplained(pal, slot))) continue;
+      if (!this.#isOwn(slot) || !this.#peers.isReader(id, slot)) continue;
+      if (pal !== undefined && this.#isExplained(pal, slot)) continue;
       const isInBacklog = hasBacklog && number > pal.since;
       if (isInBacklog) this.#count(slot, 'unexplained', id);
       else if (this.#isKnownOwn(slot) && !this.#reachesAny(this.#siblingsOf(id), slot)) this.#lapsed(id, account, slot);
@@ -155,8 +156,10 @@ export class BacklogAudit {
 
   /** Whether the rumor is meant to travel, and may be an own one. */
   #isOwn(slot: number): boolean {
-    const { source, hold, reach } = this.#rumors;
-    return (source[slot] === 0 || source[slot] === FRIEND) && hold[slot] !== Hold.stays && reach[slot] !== 0;
+    const { source, hold } = this.#rumors;
+    return (
+      (source[slot] === 0 || source[slot] === FRIEND) && hold[slot] !== Hold.stays && this.#rumors.widestReach(slot) > 0
+    );
   }
 
   #isKnownOwn(slot: number): boolean {

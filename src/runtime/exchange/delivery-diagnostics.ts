@@ -23,12 +23,15 @@ export interface RumorRoute {
 
 /** @param isSilent this node sends no rumors (`hops: 0`) */
 export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicPeers, isSilent: boolean): RumorRoute {
-  const [reach, source] = [rumors.reach[slot]!, rumors.source[slot]!];
+  const reach = rumors.widestReach(slot);
+  const source = rumors.source[slot]!;
   const stops =
     rumors.hold[slot] === Hold.stays ? 'invalid' : reach === 0 ? 'no-hops' : isSilent ? 'silent' : undefined;
   const found: PeerExplanation[] = [];
   for (const peer of peers.devices()) {
-    const state = stateAt(peer, slot, rumors) ?? next(peer, slot, rumors, stops);
+    const state = peers.isReader(peer.id, slot)
+      ? (stateAt(peer, slot, rumors) ?? next(peer, slot, rumors, stops))
+      : BYSTANDER;
     if (state !== undefined) found.push({ peer: peer.id as PeerId, ...state });
   }
   return {
@@ -66,6 +69,8 @@ export function metricsOf(peers: TopicPeers): readonly PeerMetrics[] {
 
 type PeerState = Omit<PeerExplanation, 'peer'>;
 
+const BYSTANDER: PeerState = { state: 'refused', reason: 'not-in-audience' };
+
 /** The state of a peer that has the rumor, or was sent it; `undefined` for any other peer. */
 function stateAt(
   { column, restoredTo, since }: Peer,
@@ -79,7 +84,7 @@ function stateAt(
   // The journal has only the peer's cursor, so infer that it has each forwardable rumor from its subscription's start
   // up to that cursor.
   const number = rumors.numbers[slot]!;
-  return number > since && number <= restoredTo && rumors.reach[slot]! > 0 && rumors.hold[slot] === Hold.none
+  return number > since && number <= restoredTo && rumors.widestReach(slot) > 0 && rumors.hold[slot] === Hold.none
     ? { state: 'has' }
     : undefined;
 }

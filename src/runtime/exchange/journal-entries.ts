@@ -19,10 +19,14 @@
  *
  * A checkpoint, a snapshot of the rumor table (checkpoint.ts), is saved as the body of an Offer entry for the id 0,
  * with the flag {@link IS_CHECKPOINT} in place of the hops. No rumor has that id, so a release that does not know
- * checkpoints skips the entry. A checkpoint is always the first entry of its part. Sans-I/O.
+ * checkpoints skips the entry. A checkpoint is always the first entry of its part.
+ *
+ * An addressed rumor is saved as one that {@link STAYS}, also in a checkpoint. Another Offer entry for the id 0, with
+ * the flag {@link HAS_READERS}, releases such rumors to their readers: bytes 2 and 3 count the readers, and the body
+ * has their ids, and then the rumors' numbers as f64. A release that skips this entry sends them to nobody. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
-import { HALF_ID_BYTES } from '../../base/ids.ts';
+import { HALF_ID_BYTES, ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
 import { giveBack, lend, share } from '../../base/util/buffer-pool.ts';
 import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './rumor-frame-format.ts';
 
@@ -40,6 +44,9 @@ const VOID = 8;
 export const STAYS = 0x80;
 const REACH = 0x0f;
 const IS_CHECKPOINT = 0x40;
+const HAS_READERS = 0x20;
+const NUMBER_BYTES = 8;
+const NO_ID = new Uint8Array(HALF_ID_BYTES);
 /** The first two bytes of a part that begins with a checkpoint, little-endian. */
 export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
 /** The fixed start of a Number or Cursor entry: an 8-byte header and one f64. */
@@ -109,8 +116,19 @@ export class JournalEntries {
   /** Appends a checkpoint. It must be the first entry of its part, so call this only while {@link isEmpty}. */
   checkpoint(body: Uint8Array): void {
     assert(this.isEmpty, 'a checkpoint is the first entry of its part');
-    const at = this.#head(OFFER, IS_CHECKPOINT, 0, body.length, new Uint8Array(HALF_ID_BYTES), 0, body.length);
+    const at = this.#head(OFFER, IS_CHECKPOINT, 0, body.length, NO_ID, 0, body.length);
     this.#bytes.set(body, at + HEAD_BYTES);
+  }
+
+  /** Appends the readers of the rumors with these numbers. */
+  readers(readers: ReadonlySet<string>, numbers: readonly number[]): void {
+    const length = readersEntryBytes(readers.size, numbers.length) - HEAD_BYTES;
+    let at = this.#head(OFFER, HAS_READERS, readers.size, length, NO_ID, 0, length) + HEAD_BYTES;
+    for (const reader of readers) {
+      writeHex(reader, this.#bytes, at, ID_BYTES);
+      at += ID_BYTES;
+    }
+    for (const [index, number] of numbers.entries()) this.#view.setFloat64(at + index * NUMBER_BYTES, number, true);
   }
 
   /** Appends a Number entry, which gives the next rumor this number. */
@@ -183,6 +201,10 @@ export class JournalEntries {
   }
 }
 
+export function readersEntryBytes(readerCount: number, rumorCount: number): number {
+  return HEAD_BYTES + readerCount * ID_BYTES + rumorCount * NUMBER_BYTES;
+}
+
 /**
  * Cancels a Rumor entry that is not on disk yet, by changing its kind to `VOID`, which recovery skips.
  * @param record as {@link JournalEntries.rumor} returned it
@@ -217,6 +239,8 @@ export interface EntryReader {
   number(number: number, second: number, isPublic: boolean, millis: number | undefined): void;
   /** Reports that the remaining hops of a rumor from an earlier journal entry were raised to `reach`. */
   extended(record: Uint8Array, reach: number): void;
+  /** The rumors with these numbers, which earlier entries have, are for these people. */
+  readers(readers: readonly string[], numbers: readonly number[]): void;
   cursor(peer: string, column: number, number: number): void;
 }
 
@@ -238,6 +262,7 @@ export function readEntries(part: Uint8Array, reader: EntryReader): void {
         (hops & STAYS) !== 0,
       );
     else if (kind === VOID) reader.skipped();
+    else if (kind === OFFER && hops === HAS_READERS) reader.readers(...readersIn(part.subarray(at, next)));
     else if (kind === OFFER) reader.extended(part.subarray(at, next), hops & REACH);
     else if (kind === NUMBER)
       reader.number(
@@ -253,4 +278,14 @@ export function readEntries(part: Uint8Array, reader: EntryReader): void {
         view.getFloat64(at + NUMBER_AT, true),
       );
   }
+}
+
+function readersIn(entry: Uint8Array): [readers: string[], numbers: number[]] {
+  const view = new DataView(entry.buffer, entry.byteOffset, entry.length);
+  const count = view.getUint16(SOURCE_AT, true);
+  const readers = Array.from({ length: count }, (_, index) => readHex(entry, HEAD_BYTES + index * ID_BYTES));
+  const numbers: number[] = [];
+  for (let at = readersEntryBytes(count, 0); at < entry.length; at += NUMBER_BYTES)
+    numbers.push(view.getFloat64(at, true));
+  return [readers, numbers];
 }

@@ -10,8 +10,11 @@ import { RECENT_SECONDS } from './rumor-sender.ts';
 import { Hold } from './rumor-table.ts';
 import { OUTBOX, RETENTION_SECONDS, type TopicPeers } from './topic-peers.ts';
 
-/** A rumor that is `unacknowledged` may have arrived, and one that is `overdue` still can. */
-export type Fate = BacklogEnd | Lapse | 'no-reader' | 'evicted' | 'unacknowledged' | 'overdue';
+/**
+ * A rumor that is `unacknowledged` may have arrived, and one that is `overdue` still can. With `no-member`, its
+ * audience was empty.
+ */
+export type Fate = BacklogEnd | Lapse | 'no-reader' | 'no-member' | 'evicted' | 'unacknowledged' | 'overdue';
 
 export interface Stranded {
   readonly fate: Fate;
@@ -93,8 +96,12 @@ export class OwnFates {
     const { rumors } = this.#log;
     const pals = this.#peers.devices();
     const first = Math.min(...pals.map(({ cursor }) => cursor)) + 1;
-    for (let number = rumors.from(first); number <= rumors.last; number = rumors.from(number + 1))
-      if (rumors.source[rumors.slotOf(number)] === 0) this.#open.set(number, false);
+    const devicesOf = this.#peers.readerIndex();
+    for (let number = rumors.from(first); number <= rumors.last; number = rumors.from(number + 1)) {
+      const readers = rumors.readers.of(number);
+      const isInBacklog = readers === undefined || devicesOf(readers).some(({ cursor }) => cursor < number);
+      if (rumors.source[rumors.slotOf(number)] === 0 && isInBacklog) this.#open.set(number, false);
+    }
     this.friends.published(rumors.last);
     for (const { id, cursor } of pals) this.friends.open(id, cursor, 'unexplained');
   }
@@ -119,10 +126,7 @@ export class OwnFates {
 
   /** The log is about to evict this rumor. */
   evicting(number: number): void {
-    if (this.isUnheard(number)) {
-      const isSent = number <= this.#sentTo || this.#peers.devices().some(({ sentTo }) => number <= sentTo);
-      this.#count(number, isSent ? 'unacknowledged' : 'evicted');
-    }
+    if (this.isUnheard(number)) this.#count(number, this.#wasSent(number) ? 'unacknowledged' : 'evicted');
     this.#open.delete(number);
   }
 
@@ -151,10 +155,21 @@ export class OwnFates {
     if (state === 'waiting' || (state === 'stranded' && this.#offeredUntilMs(number, nowMs) < Infinity)) return false;
     if (state === 'confirmed') this.#confirm(number);
     else if (state === 'gone') this.#count(number, 'unexplained');
-    else if (this.#open.get(number) === false)
-      this.#count(number, number <= this.#sentTo ? 'unacknowledged' : 'no-reader');
+    else if (this.#open.get(number) === false) this.#count(number, this.#whyUnheard(number));
     this.#open.delete(number);
     return true;
+  }
+
+  #whyUnheard(number: number): Fate {
+    if (this.#log.rumors.readers.of(number)?.size === 0) return 'no-member';
+    return number <= this.#sentTo ? 'unacknowledged' : 'no-reader';
+  }
+
+  /** That a bystander was sent later rumors says nothing about an addressed one. */
+  #wasSent(number: number): boolean {
+    const slot = this.#log.rumors.slotOf(number);
+    if (number <= this.#sentTo && this.#log.rumors.readersOf(slot) === undefined) return true;
+    return this.#peers.devices().some(({ id, sentTo }) => number <= sentTo && this.#peers.isReader(id, slot));
   }
 
   #confirm(number: number): void {
@@ -183,6 +198,7 @@ export class OwnFates {
   /** Until when any new subscriber of a public topic gets the rumor; `Infinity` if none does. */
   #offeredUntilMs(number: number, nowMs: number): number {
     const { isPublic, privateTo } = this.#log;
+    if (this.#log.rumors.readers.of(number) !== undefined) return Infinity;
     const untilMs = this.#afterMs(number, RECENT_SECONDS);
     return isPublic && number > privateTo && nowMs < untilMs ? untilMs : Infinity;
   }

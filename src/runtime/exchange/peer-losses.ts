@@ -5,18 +5,22 @@ export interface LossCounts {
   lost: number;
   /** The outbox had taken these, so they are lost only to a pal that does not read it. */
   inOutbox: number;
+  /** Addressed rumors that the outbox had yet to take. It tells their readers alone. A link tells them by `lost`. */
+  unlisted: number;
 }
+
+export const noLosses = (): LossCounts => ({ lost: 0, inOutbox: 0, unlisted: 0 });
 
 export class PeerLosses {
   /** The losses that the pal has yet to be sent. */
-  unsent: LossCounts = { lost: 0, inOutbox: 0 };
+  unsent: LossCounts = noLosses();
   /** The id of the newest rumor that is left to the outbox. */
   newestInOutbox: Uint8Array | undefined;
   /** A report has no Ack of its own, so the Ack of the next record, which has this sequence number, confirms it. */
   #sent: (LossCounts & { readonly sequence: number })[] = [];
   /** Dropped rumors whose Offer or Rumor is in flight, by id. An Ack of `sent` records shows that they arrived. */
   readonly #inFlight = new Map<string, { readonly sent: number; readonly kind: keyof LossCounts }>();
-  #inFlightCounts: LossCounts = { lost: 0, inOutbox: 0 };
+  #inFlightCounts: LossCounts = noLosses();
 
   /** The counts that would remain if the link were lost now. */
   get unconfirmed(): LossCounts {
@@ -27,7 +31,7 @@ export class PeerLosses {
   }
 
   get isEmpty(): boolean {
-    return !this.isDue && this.#sent.length + this.#inFlight.size === 0;
+    return !this.isDue && this.unsent.unlisted + this.#sent.length + this.#inFlight.size === 0;
   }
 
   get isDue(): boolean {
@@ -57,7 +61,7 @@ export class PeerLosses {
   markSent(kind: keyof LossCounts, sequence: number): void {
     let report = this.#sent.at(-1);
     if (report?.sequence !== sequence) {
-      report = { lost: 0, inOutbox: 0, sequence };
+      report = { ...noLosses(), sequence };
       this.#sent.push(report);
     }
     report[kind] += this.unsent[kind];
@@ -80,7 +84,7 @@ export class PeerLosses {
     this.unsent = this.unconfirmed;
     this.#sent = [];
     this.#inFlight.clear();
-    this.#inFlightCounts = { lost: 0, inOutbox: 0 };
+    this.#inFlightCounts = noLosses();
   }
 
   #endFlight(key: string): keyof LossCounts | undefined {
@@ -96,7 +100,8 @@ export class PeerLosses {
   }
 }
 
-export function add(sum: LossCounts, { lost, inOutbox }: LossCounts): void {
+export function add(sum: LossCounts, { lost, inOutbox, unlisted }: LossCounts): void {
   sum.lost += lost;
   sum.inOutbox += inOutbox;
+  sum.unlisted += unlisted;
 }

@@ -49,7 +49,7 @@ export class TruncationPlan {
     });
     let bytes = 0;
     const newestLeft = needed.findLastIndex((number) => {
-      bytes += rumors.sizes[rumors.slotOf(number)]!;
+      bytes += log.bytesOf(rumors.slotOf(number));
       return bytes > terms.maxCopiedBytes;
     });
     this.position = terms.position;

@@ -122,6 +122,7 @@ function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effe
     case 'Publish': {
       const { id, hops, body, from, had, isHidden } = effect;
       const publish: Effect = { type: 'publish', id, body: bytesOf(body), hops, had, isHidden };
+      if (body.readers !== undefined) return { ...publish, readers: body.readers };
       return from === our ? publish : { ...publish, from };
     }
     case 'Answer': {

@@ -24,7 +24,7 @@ const ENCODED_SHARE = 1 / 2;
 const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
 
 export class NewSubscriberRumors {
-  readonly #to: PeerId;
+  readonly to: PeerId;
   readonly #marks: MarkCodec;
   readonly #bowl: Bowl;
   #bytes = 0;
@@ -36,25 +36,27 @@ export class NewSubscriberRumors {
   #error: HearsayError | undefined;
 
   constructor(to: PeerId, marks: MarkCodec, bowl: Bowl) {
-    this.#to = to;
+    this.to = to;
     this.#marks = marks;
     this.#bowl = bowl;
   }
 
   /**
    * Encodes one of the rumors that `onWatch` returned for a new subscriber, as an input for the gossip core.
+   * @param encode returns `undefined` if the message is for other people
    * @param isLastHop send the rumor to this subscriber even if the rumor has no hops left. The subscriber does not
    *   forward it
    * @returns `undefined` if the rumor is dropped, because it is too large, invalid, or by a blocked author
    */
-  add(encode: () => EncodedRumor, isLastHop: boolean): Input<Body> | undefined {
+  add(encode: () => EncodedRumor | undefined, isLastHop: boolean): Input<Body> | undefined {
     try {
       const rumor = encode();
+      if (rumor === undefined) return undefined;
       const { by } = rumor.body.shown;
       if (by !== undefined && this.#bowl.trust?.isBlocked(by) === true) return undefined;
       const { id } = rumor;
       const body = this.#queued(rumor);
-      return { type: 'FirstAnswerGiven', to: this.#to, id, seen: isLastHop ? undefined : this.#bowl.seen(id), body };
+      return { type: 'FirstAnswerGiven', to: this.to, id, seen: isLastHop ? undefined : this.#bowl.seen(id), body };
     } catch (error) {
       if (!(error instanceof HearsayError && DATA_ERRORS.includes(error.code))) throw error;
       this.#dropped += 1;
@@ -70,7 +72,7 @@ export class NewSubscriberRumors {
   report(): Effect | undefined {
     const error = this.#error;
     if (error === undefined) return undefined;
-    const event = { name: 'answer-dropped', peer: this.#to, count: this.#dropped, reason: error.message, error };
+    const event = { name: 'answer-dropped', peer: this.to, count: this.#dropped, reason: error.message, error };
     return { type: 'report', report: { type: 'event', event } };
   }
 

@@ -53,6 +53,7 @@ export class StrandedReports {
   #codeOf(fate: Fate, peer: PeerId | undefined): StrandedCode {
     const { friends, keepsRumors, runner } = this.#port;
     if (peer !== undefined && friends.isBlocked(peer)) return 'blocked';
+    if (fate === 'no-member') return friends.isAlone() ? 'alone' : 'no-reader';
     if (UNCONDITIONAL.has(fate)) return fate;
     if (!keepsRumors) return 'not-durable';
     if (fate === 'no-reader' && !this.#io.exchange.parts.log.isPublic && friends.isAlone()) return 'alone';

@@ -71,6 +71,10 @@ const hopsOrNone: FieldRule = {
   rule: `is a whole number from 0 to ${MAX_HOPS}, if given`,
   holds: (value) => value === undefined || hops.holds(value),
 };
+const peersOrNone: FieldRule = {
+  rule: 'is a list of peer ids, if given',
+  holds: (value) => value === undefined || (Array.isArray(value) && value.every(peer.holds)),
+};
 const flag: FieldRule = { rule: 'is a boolean', holds: (value) => typeof value === 'boolean' };
 const bytes: FieldRule = { rule: 'is a Uint8Array', holds: (value) => isBytes(value) };
 const count: FieldRule = { rule: 'is a whole number from 0', holds: isNatural };
@@ -90,7 +94,7 @@ const RULES: { readonly [T in Effect['type']]: Readonly<Record<string, FieldRule
   forget: { key: text },
   refuse: { reason: text },
   remember: { id, hops, delivered: flag, relayed: flag },
-  publish: { id, body: bytes, hops, had: flag, from: peerOrNone, isHidden: flag },
+  publish: { id, body: bytes, hops, had: flag, from: peerOrNone, isHidden: flag, readers: peersOrNone },
   answer: { id, body: bytes, hops, to: peerOrNone },
   retract: { id },
   notify: {
