@@ -12,15 +12,20 @@ interface Call {
   readonly args: readonly unknown[];
 }
 
+/** Whether the data of an action with this mark are a message to publish. */
+export function isMessage(mark: string): boolean {
+  return [GOSSIP_PUBLISH_MARK, TASK_MARK, INPUT_MARK].includes(mark);
+}
+
 export function droppedActionsReport(actions: readonly MarkedData[]): AgentEvent {
   const reason =
-    'A tab closed while these actions waited behind one that cannot be stored, such as `use`. They were not performed, since that one may have narrowed their audience.';
+    'A tab closed while these actions waited behind one that cannot be stored, such as `use`, or they have an `audience` that this tab lacks. They were not performed, since they could have reached more people than were meant.';
   return { name: 'actions-dropped', reason, count: actions.length, value: actions.map(callOf) };
 }
 
 function callOf(action: MarkedData): Call {
   const { mark, data, hops } = Object(action.data) as FactEffect;
-  if ([GOSSIP_PUBLISH_MARK, TASK_MARK, INPUT_MARK].includes(action.mark))
+  if (isMessage(action.mark))
     return { method: 'publish', args: hops === undefined ? [mark, data] : [mark, data, hops] };
   if (action.mark === GOSSIP_CONFIG_MARK) return { method: 'configure', args: [action.data] };
   if (action.mark !== GOSSIP_ITEMS_MARK) return { method: 'poke', args: [action.mark, action.data] };
