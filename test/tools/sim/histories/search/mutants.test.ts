@@ -272,6 +272,31 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
     steps: [{ do: 'joinLate', by: 'Bob' }],
   },
   'echo-is-published': { promise: 'no-echo', seed: 1, settings: { targets: true }, steps: [{ do: 'say', by: 'Ann' }] },
+  'link-ignores-readers': {
+    promise: 'audience',
+    seed: 1,
+    settings: { addressed: 'lines', noOutbox: true },
+    steps: [{ do: 'say', by: 'Bob' }],
+  },
+  'envelope-ignores-readers': {
+    promise: 'audience',
+    seed: 1,
+    settings: { addressed: 'lines', apart: true },
+    steps: [{ do: 'say', by: 'Bob' }],
+  },
+  'answer-ignores-readers': { promise: 'no-crash', seed: 1, settings: { addressed: 'answers' }, steps: [] },
+  'restart-forgets-readers': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { addressed: 'lines', noOutbox: true },
+    steps: [{ do: 'say', by: 'Bob' }],
+  },
+  'envelopes-by-audience': {
+    promise: 'order',
+    seed: 1,
+    settings: { addressed: 'lines', apart: true },
+    steps: [{ do: 'say', by: 'Bob', count: 12, offline: true }],
+  },
   'loop-ends-silently': {
     promise: 'call-works',
     seed: 1,

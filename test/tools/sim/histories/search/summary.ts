@@ -53,6 +53,7 @@ export class Summary {
       `Seeds that reached a bound: ${counted(Object.keys(BOUNDS))}`,
       `Pairs of features that met: ${possible.length - unmet.length} of ${possible.length}`,
       ...(unmet.length > 0 && unmet.length <= MAX_NAMED_PAIRS ? [`Never met: ${unmet.join(', ')}`] : []),
+      `Seeds with a line for some friends alone: ${this.count('addressedLine')}`,
       `Duties: ${this.#duties}, ${counted(['kept', 'broken'])}`,
       `Excused, and somebody was told: ${counted(excuses(true))}`,
       `Excused, and nobody was told (${(100 * this.silentShare).toFixed(1)} %): ${counted(excuses(false))}`,

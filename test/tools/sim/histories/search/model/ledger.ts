@@ -27,6 +27,8 @@ interface Draft {
   readonly isMisdated?: boolean;
   /** The only friend whom its audience names. */
   readonly onlyFor?: Person | undefined;
+  /** The people for whom a line with an audience was written. Not even its author's other devices get it. */
+  readonly readers?: readonly Person[];
   /** It has one hop. */
   readonly isForFriends?: boolean;
 }

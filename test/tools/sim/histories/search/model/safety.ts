@@ -71,6 +71,7 @@ export function checkArrivals(ledger: Ledger): void {
 
 function mayHave(ledger: Ledger, reader: Phone, message: Message, tick: number, readAt: number): boolean {
   const { by, about, holders } = message;
+  if (message.readers?.includes(reader.person) === false) return false;
   if (reader.person === by.person || message.kind === 'public') return true;
   if (about !== undefined) return reader.person === about.by.person;
   if (message.onlyFor !== undefined && message.onlyFor !== reader.person) return false;
@@ -84,6 +85,7 @@ function mayHave(ledger: Ledger, reader: Phone, message: Message, tick: number, 
 
 /** A change takes back what is unread, once its device has reached the relay. */
 function maySend(ledger: Ledger, sender: Phone, reader: Phone, message: Message, readAt: number): boolean {
+  if (message.readers !== undefined && sender !== message.by) return false;
   if (sender.person === reader.person) return true;
   const isAuthor = sender.person === message.by.person;
   if (message.isForFriends && !isAuthor) return false;

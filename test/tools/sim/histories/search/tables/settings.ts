@@ -38,6 +38,8 @@ export const SETTINGS = {
 export const LAST_SETTINGS = {
   /** A post for friends names one of them. */
   byPerson: { percent: 30, values: ON, excludes: ['pass', 'maxHeld'] },
+  /** Two of three lines are for one friend, or for the family. With `answers`, `onWatch` also offers one for nobody. */
+  addressed: { percent: 50, crowdedPercent: 70, values: ['lines', 'lines', 'answers'], excludes: ['pass', 'maxHeld'] },
   /** Bob's app is a port and Cat's an emitter, which talk with the agents of the others. */
   targets: { percent: 12, crowdedPercent: 50, values: ON },
   /** At the end, a burst must get through visits that are cut off. */

@@ -14,5 +14,8 @@ export function isInjected({ disk }: Computer, error: unknown): boolean {
   return (cause ?? error) instanceof PlantedException || (disk.isFull && code === 'HEARSAY_STORE_FAILED');
 }
 
+/** The step that has named a person judges it. */
+export const isUnreachable = (error: unknown): boolean => (error as { field?: string }).field === 'audience';
+
 /** The step that has called `reply` judges it. */
 export const isBadAddress = (error: unknown): boolean => (error as { field?: string }).field === 'address';

@@ -4,10 +4,11 @@ import type { AgentEvent } from '../../../../../../src/base/agent.ts';
 import { SECOND, type Step } from '../history.ts';
 import { judgeLapse } from '../model/lapses.ts';
 import { itemOf, type Message } from '../model/ledger.ts';
+import { addressLine, isRightlyRefused } from './addressed-lines.ts';
 import { numberOf, textOf, type ItemMark } from './app.ts';
 import { running } from './computer.ts';
 import type { Device } from './device.ts';
-import { isBadAddress, isRefusal } from './expected-errors.ts';
+import { isBadAddress, isRefusal, isUnreachable } from './expected-errors.ts';
 import { EchoingPort } from './targets.ts';
 
 async function write(device: Device, message: Message, call: Promise<unknown>): Promise<void> {
@@ -16,7 +17,7 @@ async function write(device: Device, message: Message, call: Promise<unknown>): 
   } catch (error) {
     const { world, phone } = device;
     if (isBadAddress(error)) judgeLapse(world.ledger, { promise: 'call-works', text: String(error), phone, message });
-    else if (!isRefusal(error)) throw error;
+    else if (isUnreachable(error) ? !isRightlyRefused(device, message) : !isRefusal(error)) throw error;
     world.log(device.name, 'is refused', error);
     message.state = 'refused';
   }
@@ -35,8 +36,9 @@ function publishLine(device: Device, step: Step, at: number): readonly [Message,
   const mark = isExtra(device, step) ? 'extra-line' : 'line';
   // Lines of different sizes take different ways, so a burst has both.
   const bytes = at % 4 === 3 ? Math.min(step.bytes ?? 0, 300) : step.bytes;
-  const message = device.world.ledger.write(device.phone, { kind: 'line', mark, bytes });
-  const data = { text: textOf(message.number, bytes) };
+  const address = addressLine(device);
+  const message = device.world.ledger.write(device.phone, { kind: 'line', mark, bytes, ...address?.draft });
+  const data = { text: textOf(message.number, bytes), ...address?.data };
   const { target, app } = device;
   if (target) return [message, emitted(device, message, () => target.emit(mark, data))];
   return [message, app.publish(mark, data).then((id) => (device.lastLineId = id))];
