@@ -1,5 +1,6 @@
 /** An addressed rumor in the log, the journal and a checkpoint. */
 import { expect, test } from '@jest/globals';
+import type { ConfirmedTime } from '../../../src/base/confirmed-time.ts';
 import { readEntries } from '../../../src/runtime/exchange/journal-entries.ts';
 import { OutboxCursor } from '../../../src/runtime/exchange/outbox-cursor.ts';
 import { RumorFrameWriter, WANT } from '../../../src/runtime/exchange/rumor-frame-format.ts';
@@ -84,7 +85,13 @@ test('a truncation counts the readers among the bytes that it copies', () => {
   const { bot, whisper } = circle();
   const many = [ANN, ...Array.from({ length: 99 }, (_, at) => `d${at}`.padEnd(64, 'f'))];
   for (const text of ['one', 'two', 'three']) whisper(text, many);
-  const terms = { position: 1e6, windowBytes: 1e6, nowMs: bot.nowMs, isRunning: true, awaitsUpload: () => false };
+  const terms = {
+    position: 1e6,
+    windowBytes: 1e6,
+    nowMs: bot.nowMs as ConfirmedTime,
+    isRunning: true,
+    awaitsUpload: () => false,
+  };
   expect(new TruncationPlan(bot.exchange, { ...terms, maxCopiedBytes: 7_000 }).copies).toEqual([2, 3]);
 });
 
