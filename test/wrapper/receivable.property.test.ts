@@ -127,6 +127,7 @@ test('items, replies, calls and groups reject such data, and name the field', as
     () => calls.call.add(BARE),
     () => callsThere.call.add(BARE),
     () => marksThere.publish('note', BARE),
+    () => group.send(BARE),
   ];
   for (const attempt of attempts) await expect(attempt()).rejects.toMatchObject(REFUSAL);
   expect([items.items('offer').length, items.replies(), group.history]).toEqual([1, [], []]);
