@@ -128,6 +128,7 @@ test('items, replies, calls and groups reject such data, and name the field', as
     () => callsThere.call.add(BARE),
     () => marksThere.publish('note', BARE),
     () => group.send(BARE),
+    async () => (await node.group('notes')).send(BARE),
   ];
   for (const attempt of attempts) await expect(attempt()).rejects.toMatchObject(REFUSAL);
   expect([items.items('offer').length, items.replies(), group.history]).toEqual([1, [], []]);
