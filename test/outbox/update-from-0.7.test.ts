@@ -95,18 +95,17 @@ test('a friend on 0.7 is no reader after a move, until it has followed', async (
   expect([bob.got, ann.node.metrics().outbox?.readers]).toEqual([['moved'], 1]);
 });
 
-test('a phone with a backup of 0.7 presumes no mutual friend, and says so until that friend has answered', async () => {
+test('a phone with a backup of 0.7 presumes no mutual friend, and keeps what it says until that friend has answered', async () => {
   const { ann, bob, keepers } = await friends();
   const phone = new Phone(today, { keepers, backup: await bob.visit(({ node }) => node.me.backup()) });
   await phone.come();
   await phone.app.publish('line', 'early');
   expect(phone.app.status).toMatchObject({ isSyncing: true, unanswered: 1 });
   await phone.node.close();
-  expect(phone.losses).toMatchObject([{ peer: ann.node.id, reason: 'unanswered' }]);
   await ann.visit();
   await phone.says('later');
   await ann.visit();
-  expect([ann.got, phone.losses.length]).toEqual([['later'], 1]);
+  expect([ann.got, phone.losses]).toEqual([['early', 'later'], []]);
 });
 
 test('a friend on 0.7 is a proxy only while online, and an absent one after the update', async () => {
