@@ -2,9 +2,9 @@
  * Lets a device download a shared document, such as a Yjs document, that a key rotation left behind in a keeper's old
  * store. Only a device whose app has the document open can copy it to the new store. So when a device unsubscribes from
  * the old store, it saves a "pin" for the chain of each document that is not open: the hash of the chain's last item.
- * It downloads the chain once the group lists the document, or the app opens it. A removed member knows the old store's keys and could forge
- * items, so the device merges only the item with the saved hash and the earlier items that are hash-linked to it.
- * Sans-I/O.
+ * It downloads the chain once the group lists the document, or the app opens it. A removed member knows the old store's
+ * keys and could forge items, so the device merges only the item with the saved hash and the earlier items that are
+ * hash-linked to it. Sans-I/O.
  */
 import type { PeerId } from '../../../../base/ids.ts';
 import { SHARED } from '../../../sync/replica-names.ts';
