@@ -120,7 +120,9 @@ test.each(['demotion', 'removal'])('a piped chat fails if a %s that it had misse
     const job = hearsay('chat', target, '--name', 'Job', '-d', dir, '-a', 'localhost');
     job.write(line);
     job.hangUp();
-    return [(await job.ended).code, /^Not sent: /m.test(job.errors)];
+    const { code } = await job.ended;
+    expect(job.errors).not.toMatch(/Nobody else is in/);
+    return [code, /^Not sent: /m.test(job.errors)];
   };
   expect(await pipe(await team.invite(), 'one')).toEqual([0, false]);
   const { id } = team.people.find(({ me }) => !me)!;

@@ -166,12 +166,12 @@ class ChatSession {
     if (!editor.isTerminal) news.add(this.#group.lacking$?.subscribe((names) => this.#unconfirmed$.next(names)));
     editor.lines.on('SIGINT', () => this.#shutdown.request());
     void this.#shutdown.requested.then(() => editor.lines.close());
-    const invited = this.#people$.value.length === 1 ? this.#invite() : undefined;
+    const invited = isAloneIn(this.#people$.value) ? this.#invite() : undefined;
     await this.#sendInput(editor);
     await invited;
     await this.#until(this.#sent$, (sent) => sent.length === 0);
     if (!editor.isTerminal && this.#hasSent) await this.#awaitReceipts();
-    if (!editor.isTerminal && this.#firstFriendMs > 0 && this.#people$.value.length === 1)
+    if (!editor.isTerminal && this.#firstFriendMs > 0 && isAloneIn(this.#people$.value))
       this.#note(
         `Nobody else is in "${this.#group.name}" yet, and the invite ended with this command. What you said is saved. Run it without a pipe, and stay until a friend has come.`,
         'yellow',
@@ -392,6 +392,11 @@ function directInvite({ people, befriend }: ChatInvite): string {
 
 function promptOf(name: string): string {
   return `${name}: `;
+}
+
+/** A removed user is not among `people`, so a single person may be somebody else. */
+function isAloneIn(people: readonly Person[]): boolean {
+  return people.length === 1 && people[0]!.me;
 }
 
 function isOtherOnline({ me, online }: Person): boolean {
