@@ -45,6 +45,24 @@ test.each(['a copied directory', 'one key in two directories'])(
   },
 );
 
+test.each(['lower', 'higher'])('a twin is told while a friend with a %s id dials the original', async (rank) => {
+  const town = new Programs();
+  const { ann, bob } = await town.friends();
+  const [friend, original] = ann.id < bob.id === (rank === 'lower') ? [ann, bob] : [bob, ann];
+  for (const node of [ann, bob]) await town.until(node.close());
+  const copy = await copyOf(original.remains);
+  const seen = [twinsSeenBy(await town.start('Original', {}, original.remains))];
+  await town.pass(60_000);
+  seen.push(twinsSeenBy(await town.start('Friend', {}, friend.remains)));
+  await town.pass(1_000);
+  seen.push(twinsSeenBy(await town.start('Copy', {}, copy)));
+  await town.pass(5_000);
+  // Links age by the real clock, on which the copy would by now have displaced the original.
+  town.network.memory.cut('Friend', 'Original');
+  await town.pass(25_000);
+  expect(seen.map(([first]) => first)).toEqual([original.id, original.id, original.id]);
+});
+
 test('restarts, and a directory that moves away and back, are not reported', async () => {
   const town = new Programs();
   const { ann, bob } = await town.friends();
