@@ -84,7 +84,10 @@ export class HandlerWarnings {
     const rounds = (this.#rounds.get(running.mark) ?? 0) + 1;
     this.#rounds.set(running.mark, rounds);
     if (rounds !== MAX_REPEATS_IF_KEPT) return;
-    const reason = `\`${running.name}\` has answered ${rounds} events \`${running.mark}\` in a row by calling \`${name}\`. If a friend's handler does the same, that never ends. Share \`${running.name}\` alone or \`${name}\` alone, or answer with another event.`;
+    const seen = running.isPending
+      ? `\`${name}\` was called while \`${running.name}\` waited, for ${rounds} events \`${running.mark}\` in a row. Calls from elsewhere, such as requests, are fine. If the handler makes them, and`
+      : `\`${running.name}\` has answered ${rounds} events \`${running.mark}\` in a row by calling \`${name}\`. If`;
+    const reason = `${seen} a friend's handler does the same, that never ends. Share \`${running.name}\` alone or \`${name}\` alone, or answer with another event.`;
     this.#warn({ name: 'echo-loop', method: running.name, reason });
   }
 }

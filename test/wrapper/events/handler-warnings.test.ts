@@ -16,7 +16,7 @@ async function two<T extends object>(make: () => T, methods: Record<string, unkn
   const second = await share(nodes[1], handlers(bob, methods as never), { events });
   await settle();
   const warnings = () => WARNINGS.flatMap((name) => second.reported(name).map(({ method }) => `${name} ${method}`));
-  return { people, settle, ann, bob, warnings };
+  return { people, settle, ann, bob, warnings, reported: second.reported };
 }
 
 describe('a shared method that calls another', () => {
@@ -87,10 +87,12 @@ describe('a handler that broadcasts what it received', () => {
   const LOOP = { line: { send: 'broadcast', receive: 'onMessage' } };
 
   test('is reported once, also if it changes the data', async () => {
-    const { people, ann, bob, warnings } = await two(() => new Server(), LOOP);
+    const { people, ann, bob, warnings, reported } = await two(() => new Server(), LOOP);
     ann.broadcast(0);
     await people.pass(30_000);
     expect([warnings(), bob.sent.length]).toEqual([['echo-loop onMessage'], 150]);
+    // The calls could as well have come from requests.
+    expect(reported('echo-loop')[0].reason).toMatch(/^`broadcast` was called while `onMessage` waited/);
   });
 
   test('is not reported if it does so only now and then', async () => {
