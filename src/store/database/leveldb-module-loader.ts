@@ -19,5 +19,5 @@ function explain(reason: string): string {
   const folder = /No native build.*loaded from: (.*classic-level)/s.exec(reason)?.[1];
   if (folder !== undefined && existsSync(folder))
     return `LevelDB has no native binary for ${process.platform}-${process.arch}. Install a C++ compiler and run "npm rebuild classic-level", use Node for another processor, or pass a database as \`store\`.`;
-  return `LevelDB does not load: ${reason.split('\n')[0]}. If this is a bundle, leave hearsay out of it: with serverExternalPackages: ['hearsay'] in Next.js, or --packages=external in esbuild. Otherwise run "npm rebuild classic-level".`;
+  return `LevelDB does not load: ${reason.split('\n')[0]}. If this is a bundle, leave hearsay out of it: with serverExternalPackages: ['hearsay'] in Next.js, or --packages=external in esbuild. SvelteKit needs it in "dependencies". Otherwise run "npm rebuild classic-level".`;
 }
