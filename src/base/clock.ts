@@ -63,6 +63,11 @@ export const processClock: Clock = {
   },
 };
 
+/** The clock of links and dials. */
+export function timersOf(clock: Clock): Clock {
+  return isVirtual(clock) ? clock : processClock;
+}
+
 /** Returns a clock that counts ms since this call. It never goes back, even if the wall clock does. */
 export function monotonicClock(clock: Pick<Clock, 'now'>): () => number {
   let [lastMs, elapsedMs] = [clock.now(), 0];

@@ -1,6 +1,6 @@
 /**
  * Crosses each call that waits with four events. In each cell the call completes, if only later, or reports no success,
- * and the caller's last words reach the others. Cells that need a page run in Chromium, and the rest on a virtual clock.
+ * and the caller's last words reach the others. Cells that need a page run in Chromium, the rest on a virtual clock.
  */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { HearsayError } from '../../src/index.ts';

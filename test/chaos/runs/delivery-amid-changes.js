@@ -185,7 +185,7 @@ function totals(users) {
 export async function amidChanges({ home, library, relay, below, daemons: users, progress }) {
   relay?.start();
   const ports = [];
-  for (const _ of NAMES) ports.push(await freePort());
+  while (ports.length < NAMES.length) ports.push(await freePort());
   for (const [at, name] of NAMES.entries()) {
     // As servers do that know each other from their configuration.
     const bootstrap = ports.slice(0, at).map((port) => `ws://127.0.0.1:${port}`);

@@ -1,4 +1,4 @@
-/** The files that a named relay gets, and those of a private group's documents in a backup, on real sockets and disks. */
+/** The files that a named relay gets, and those of a private group's documents in a backup. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
