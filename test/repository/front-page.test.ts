@@ -18,14 +18,18 @@ function addAboveLastLine(program: string, addition: string): string {
   return [...lines.slice(0, -1), addition, ...lines.slice(-1)].join('\n');
 }
 
-/** The program must end by itself, and print exactly what its `// →` comments say. */
+/** The program must end by itself, print exactly what its `// →` comments say, and warn only where they do. */
 async function expectCommentedOutput(program: string): Promise<void> {
   const output = [...program.matchAll(/; \/\/ → (.*)$/gm)].map(([, line]) => line);
   expect(output).not.toEqual([]);
   writeFileSync(builtFile('front-page.js'), transformSync(program, { loader: 'ts' }).code);
   const child = spawnModule('front-page.js', [], directory);
   const { code } = await child.ended;
-  expect({ code, errors: child.errors, output: child.output }).toEqual({ code: 0, errors: '', output });
+  const warnings = [...program.matchAll(/; \/\/ The node warns: (.*)$/gm)].map(([, text = '']) =>
+    expect.stringContaining(text),
+  );
+  const errors = child.errors.split('\n').filter((line) => line !== '');
+  expect({ code, errors, output: child.output }).toEqual({ code: 0, errors: warnings, output });
 }
 
 describe('the programs in the README', () => {

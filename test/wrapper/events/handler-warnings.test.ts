@@ -92,7 +92,7 @@ describe('a handler that broadcasts what it received', () => {
     await people.pass(30_000);
     expect([warnings(), bob.sent.length]).toEqual([['echo-loop onMessage'], 150]);
     // The calls could as well have come from requests.
-    expect(reported('echo-loop')[0].reason).toMatch(/^`broadcast` was called while `onMessage` waited/);
+    expect(reported('echo-loop')[0]?.reason).toMatch(/^`broadcast` was called while `onMessage` waited/);
   });
 
   test('is not reported if it does so only now and then', async () => {
