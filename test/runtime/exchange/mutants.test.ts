@@ -64,6 +64,7 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
     file: 'exchange/peer.ts',
     code: 'Math.min(this.written, ',
     changed: 'Math.min(this.received, ',
+    diskMs: SLOW_DISK_MS,
   },
   {
     without: 'that a rumor which comes during a write is not on disk with it',

@@ -167,6 +167,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'room CROWDING_SHARE UNREAD_SHARE',
     'rumor-log RETAINED_SHARE',
     'stranger-share STRANGER_SHARE',
+    'swept-records SWEPT_SHARE',
     'truncation-plan MAX_WAITING_WINDOWS COPIED_SHARE',
   ],
   'It bounds links and addresses, and messages wait for the next link.': [
