@@ -1,4 +1,4 @@
-/** Calls a mark's option `audience`, and gives its result a canonical form. Sans-I/O. */
+/** Calls a mark's option `audience`, and gives its result a canonical form. */
 import type { Mark } from '../base/agent.ts';
 import { HearsayError, threw } from '../base/errors.ts';
 import { isPeerId, type PeerId } from '../base/ids.ts';

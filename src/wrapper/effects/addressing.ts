@@ -1,6 +1,6 @@
 /**
  * Turns the `audience` of a mark without `key` into readers, once, when a message is published. It fails closed: a
- * result that could reach anybody else, or miss a named person, throws. Sans-I/O.
+ * result that could reach anybody else, or miss a named person, throws.
  */
 import type { Unreachable } from '../../base/address-book.ts';
 import type { Bowl, MarkedData } from '../../base/agent.ts';
