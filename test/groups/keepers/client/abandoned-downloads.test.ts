@@ -2,6 +2,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { KeeperStoreClient } from '../../../../src/keepers/keeper-store-client.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
+import { DocumentIndex } from '../../../../src/groups/sync/document-index.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { Timed, type Device } from '../../support/timed.ts';
 
@@ -48,6 +49,8 @@ function maximum(value: number): Replica {
 }
 
 test('a keeper stays in use after a key rotation during a download from its store of group protocol v2', async () => {
+  // Nobody lists the document, as in 0.9, so its download begins only when the app opens it.
+  jest.spyOn(DocumentIndex.prototype, 'hold').mockReturnValue(undefined);
   const { world, ann, cat, keeper } = await leftAtKeeper(({ trip }) => openDoc(trip).getText('text').insert(0, 'milk'));
   await world.until(ann.trip.upgrade());
   await world.settle();
