@@ -43,7 +43,9 @@ test('nodes with different topics do not become neighbours', async () => {
   ann.write('rain');
   await ann.tells(({ type }) => type === 'said');
   expect(topic.neighbors).toEqual([]);
-  await end(ann);
+  ann.process.kill('SIGINT');
+  // Nobody has her line.
+  expect(await ann.ended).toEqual({ code: 1, signal: null });
 });
 
 test('only an admin can read and change the config of a topic that an app has joined', async () => {
