@@ -174,7 +174,9 @@ async function expectDead(link: string): Promise<void> {
       await site.resizeRelay('256MB');
     }
     await mum.reload();
-    await until(() => mum.run(() => page.inGroup(({ keepers }) => keepers.some(({ hasAll }) => hasAll))), pause);
+    // A page may have closed before it signed the removal, and then this one signs it.
+    await until(async () => !(await roles(mum)).includes('Kim: member'), pause);
+    await until(async () => !(await find(mum, '.bar')).text.includes('is not done yet'), pause);
     await mum.close();
     const dad = await join(site, link);
     expect(await roles(dad)).toEqual(['Dad: member', 'Mum: owner']);
