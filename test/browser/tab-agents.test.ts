@@ -40,7 +40,9 @@ const PAGE = `
     globalThis.tab = tabNode({ dir, name: 'Ann' });
     globalThis.app = tab.run('chat', FORMS[form](), form === 'group' ? { in: 'trip' } : {});
     globalThis.say = (text) => void (form === 'handlers' ? chat.send(text) : form === 'marks' ? app.publish('line', text) : emitter.emit('line', text));
-    app.events$.subscribe(({ name, error }) => problems.push(name + ' ' + error?.message));
+    // A close may come before a friend's acknowledgement, and the message then waits for the next run.
+    const waits = (name, value) => name === 'stranded' && value.startsWith('closed');
+    app.events$.subscribe(({ name, value, error }) => waits(name, value) || problems.push(name + ' ' + error?.message));
   };
   globalThis.when = (values$, holds) => firstValueFrom(values$.pipe(filter(holds)));
   globalThis.hears = (count) => when(interval(10).pipe(map(() => heard)), ({ length }) => length >= count);`;
