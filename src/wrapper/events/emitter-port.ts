@@ -19,6 +19,7 @@ interface Delivery {
 
 export class EmitterPort implements Port {
   readonly echoes = true;
+  readonly isPassive = true;
   readonly #emitter: AnyEmitter;
   readonly #events: Events;
   /** hearsay's listeners, as far as they are known to be on the emitter. */

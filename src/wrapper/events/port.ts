@@ -8,6 +8,8 @@ export type Events = ReadonlyMap<Mark, SharedEvent>;
 export type Methods<Name extends string> = Record<Name, (...given: unknown[]) => unknown>;
 
 export interface PortListener {
+  /** Whether this listener only reports the events of an app that is closing. */
+  readonly isRefusing: boolean;
   /**
    * @param token the object that stands for a delivery, if the event is its echo
    * @param hasSurplus the event had more arguments than it has schemas
@@ -25,6 +27,8 @@ export interface PortListener {
 export interface Port {
   readonly echoes: boolean | undefined;
   readonly waits?: boolean | undefined;
+  /** Whether `listen` may run again without a consequence. An app's own `subscribe` may open a connection. */
+  readonly isPassive: boolean;
   /** @returns the function that ends this, which may throw or reject */
   listen(listener: PortListener): () => unknown;
   /** @param note called with an object that the target hands back, before it does */
