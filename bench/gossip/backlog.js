@@ -25,6 +25,7 @@ async function measure(build, sizes) {
     send,
     reply: send,
     remembers: () => false,
+    confirmedNow: () => 0,
     /** @type {(bytes: Uint8Array, at: number) => object} */
     read: (bytes, at) => ({ number: new Uint32Array(bytes.slice(at, at + 4).buffer)[0], delayMs: 0, leastReach: 0 }),
     /** @param {{ number: number }} rumor */

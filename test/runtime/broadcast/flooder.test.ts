@@ -1,5 +1,6 @@
 /** Messages among neighbours, without a network: the test carries the frames. */
 import { describe, expect, test } from '@jest/globals';
+import type { ConfirmedTime } from '../../../src/base/confirmed-time.ts';
 import { Exchange, type RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
 import type { Peer } from '../../../src/runtime/exchange/peer.ts';
 import {
@@ -123,6 +124,7 @@ function exchange(id: PeerId, send: Send): Member {
       lost: () => undefined,
       missed: () => undefined,
       lagged: () => undefined,
+      confirmedNow: () => 0 as ConfirmedTime,
       tooManyOffers: () => undefined,
     },
   );

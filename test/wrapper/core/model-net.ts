@@ -3,6 +3,7 @@
  * with links of random latency; some are black holes, and any may restart. Counts the rumors that each agent gets, and
  * records everything that leaves a node.
  */
+import type { ConfirmedTime } from '../../../src/base/confirmed-time.ts';
 import type { Seen } from '../../../src/base/agent.ts';
 import { Exchange, type ExchangeIo, type RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
 import type { Peer } from '../../../src/runtime/exchange/peer.ts';
@@ -446,6 +447,10 @@ export class ModelNode implements ExchangeIo<ModelRumor> {
 
   missed(): void {
     throw new Error('the log is large enough');
+  }
+
+  confirmedNow(): ConfirmedTime {
+    return this.#net.nowMs as ConfirmedTime;
   }
 
   lagged(): void {

@@ -6,13 +6,18 @@ import { Correspondents, write } from './correspondents.ts';
 import { DAY_MS, unsigned, type Lender } from './lenders.ts';
 
 /** No handshake succeeds with such a clock. @returns what the app shows meanwhile */
-async function visitAt(town: Correspondents, one: Lender, aheadDays: number): Promise<readonly string[]> {
+async function visitAt(
+  town: Correspondents,
+  one: Lender,
+  aheadDays: number,
+  work?: () => unknown,
+): Promise<readonly string[]> {
   const { setup } = one;
   const clock = { now: () => town.clock.now() + aheadDays * DAY_MS, after: town.clock.after.bind(town.clock) };
   let shown: readonly string[] = [];
   one.setup = { ...setup, node: { ...setup.node, clock } };
   await town.relay.stop();
-  await town.visit(one, () => (shown = one.shown));
+  await town.visit(one, () => ((shown = one.shown), work?.()));
   await town.relay.start();
   one.setup = setup;
   return shown;
@@ -43,6 +48,21 @@ test('an item that waits for a proxy still leaves', async () => {
   await visitAt(town, ann, 365);
   for (const one of [ann, bob, cat]) await town.visit(one);
   await town.visit(bob, () => expect(bob.shown).toContain('bike'));
+});
+
+test('a message that is written with a clock a year behind waits its full time in the outbox', async () => {
+  const { town, ann, bob } = await Correspondents.meet();
+  await visitAt(town, ann, -365, () => ann.app.publish('answer', 'from last year'));
+  await town.visit(ann);
+  await town.skipDays(29);
+  await town.visit(ann);
+  const heard: unknown[] = [];
+  bob.setup = {
+    ...bob.setup,
+    agent: { onAgent: (_wire, sign) => void (sign.type === 'fact' && heard.push(sign.data)) },
+  };
+  await town.visit(bob);
+  expect(heard).toEqual(['from last year']);
 });
 
 test('a handshake with a clock that is hours ahead deletes neither an item nor a waiting reply', async () => {

@@ -2,6 +2,7 @@
  * A simulated node with the real gossip core and exchange. It stands in for the wrapper, the host and the pals agent,
  * and its journal commits instantly. Sans-I/O.
  */
+import { confirmedTimeAt, type ConfirmedTime } from '../../../base/confirmed-time.ts';
 import { Exchange, type ExchangeIo, type RelayTerms } from '../../../runtime/exchange/exchange.ts';
 import type { Peer } from '../../../runtime/exchange/peer.ts';
 import { RumorFrameReader, LOST, RUMOR } from '../../../runtime/exchange/rumor-frame-format.ts';
@@ -321,6 +322,10 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   // node never received.
   lost(): void {}
   missed(): void {}
+  confirmedNow(): ConfirmedTime {
+    return confirmedTimeAt(this.#network.nowMs, true);
+  }
+
   lagged(): void {}
   tooManyOffers(): void {}
 }
