@@ -24,7 +24,7 @@ import { protocolOf, type GroupProtocol } from '../protocol-versions.ts';
 import { CHANGE_REFUSALS } from '../roles/role-change-signer.ts';
 import { after } from './after.ts';
 import { AppReplicaRegistry } from './app-replica-registry.ts';
-import type { Companion, HandlePort } from './group-handle-ports.ts';
+import { companionOfApp, type Companion, type HandlePort } from './group-handle-ports.ts';
 import { MemberAndSyncState } from './member-and-sync-state.ts';
 
 /** The most events that are buffered for an app that has not subscribed to `events$` (our choice). */
@@ -104,6 +104,12 @@ export class GroupContext {
   /** Has the apps write their held edits to the log. Call it before a step that covers only what the log has. */
   async logHeldEdits(): Promise<void> {
     for (const { held } of [...this.companions.values()]) if (held?.hasUnlogged === true) await held.logNow();
+  }
+
+  /** The apps that do not run, and that have crashed with held edits. Only their next run can write those. */
+  async stoppedAppsWithEdits(): Promise<readonly string[]> {
+    const names = (await this.shellIfAny?.appsWithHeldEdits()) ?? [];
+    return names.filter((name) => !this.companions.has(companionOfApp(name)));
   }
 
   /** Whether this device's user has the role `reader`, and so may not write to the group. */

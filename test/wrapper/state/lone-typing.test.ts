@@ -273,3 +273,36 @@ test('under `pass`, typing has no backup, and so waits only a second', async () 
   await ann.type('abcde');
   expect(ann.app.status.unconfirmed).toBeGreaterThan(2);
 });
+
+describe('a `leave` while the app does not run', () => {
+  async function restartedWithoutApp(end: 'crash' | 'stop') {
+    const { world, ann } = await pair('in a group');
+    await ann.type('typed and held');
+    await world.settle(1_500);
+    await ann.device[end]();
+    await ann.device.start();
+    return { world, ann, losses: () => ann.device.events.filter(({ reason }) => reason?.includes('held at a crash')) };
+  }
+
+  test('names the edits that a crash has left', async () => {
+    const { world, ann, losses } = await restartedWithoutApp('crash');
+    await world.until(ann.device.trip.leave());
+    expect(losses()).toMatchObject([{ name: 'undelivered', reason: expect.stringContaining('app') }]);
+  });
+
+  test('rejects for them under `now: false`, until the app has run', async () => {
+    const { world, ann, losses } = await restartedWithoutApp('crash');
+    const leave = () => world.until(ann.device.trip.leave({ now: false }));
+    await expect(leave()).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: ['app'] });
+    await ann.run();
+    await world.until(ann.app.close());
+    await leave();
+    expect(losses()).toEqual([]);
+  });
+
+  test('names nothing after a close', async () => {
+    const { world, ann, losses } = await restartedWithoutApp('stop');
+    await world.until(ann.device.trip.leave());
+    expect(losses()).toEqual([]);
+  });
+});
