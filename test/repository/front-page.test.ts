@@ -1,43 +1,43 @@
-/** Runs the programs of the README as a new user does, and compares its description with the package's. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+/** Runs the programs of the README and chapter 1 as a new user does, and checks the description of the package. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { transformSync } from 'esbuild';
-import { builtFile, spawnModule } from '../support/child.ts';
+import { builtFile, spawnModule, type Running } from '../support/child.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const readme = read('README.md');
 const blocks = [...readme.matchAll(/^```(?:js|ts)\n(.*?)^```$/gms)].map(([, code = '']) => code);
 const [chat = '', trust = '', operator = '', restart = ''] = blocks;
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-front-page-'));
-afterAll(() => rmSync(directory, { recursive: true }));
+const terminals = mkdtempSync(join(tmpdir(), 'hearsay-terminals-'));
+afterAll(() => {
+  for (const folder of [directory, terminals]) rmSync(folder, { recursive: true });
+});
 
 function addAboveLastLine(program: string, addition: string): string {
   const lines = program.trimEnd().split('\n');
   return [...lines.slice(0, -1), addition, ...lines.slice(-1)].join('\n');
 }
 
-/** The program must end by itself, print exactly what its `// →` comments say, and warn only where they do. */
+/** The program must end by itself, print exactly what its `// →` comments say, and leave no file behind. */
 async function expectCommentedOutput(program: string): Promise<void> {
   const output = [...program.matchAll(/; \/\/ → (.*)$/gm)].map(([, line]) => line);
   expect(output).not.toEqual([]);
   writeFileSync(builtFile('front-page.js'), transformSync(program, { loader: 'ts' }).code);
   const child = spawnModule('front-page.js', [], directory);
   const { code } = await child.ended;
-  const warnings = [...program.matchAll(/; \/\/ The node warns: (.*)$/gm)].map(([, text = '']) =>
-    expect.stringContaining(text),
-  );
-  const errors = child.errors.split('\n').filter((line) => line !== '');
-  expect({ code, errors, output: child.output }).toEqual({ code: 0, errors: warnings, output });
+  expect({ code, errors: child.errors, output: child.output }).toEqual({ code: 0, errors: '', output });
+  expect(readdirSync(directory)).toEqual([]);
 }
 
 describe('the programs in the README', () => {
-  test('the README has four parts of a program that these tests run, and a fragment that compiles', () => {
-    expect(blocks).toHaveLength(5);
+  test('the README has four parts of a program that these tests run, and no other code', () => {
+    expect(blocks).toHaveLength(4);
   });
 
-  test('an event reaches a friend, `tell` and an operator stop the next, and a restart repeats none', async () => {
+  test('an event reaches a friend, `tell` excludes another, an operator stops a line, and a restart repeats none', async () => {
     // The reader runs the file after each addition, in the same folder.
     let program = chat;
     for (const addition of ['', trust, operator, restart]) {
@@ -51,6 +51,31 @@ describe('the programs in the README', () => {
     expect(lines).not.toEqual([]);
     for (const line of lines) expect(line).toMatch(/listen: (false|'ws:\/\/127\.0\.0\.1:0')/);
   });
+});
+
+test("the manual's first program talks between two terminals, and a friend who returns gets only what he missed", async () => {
+  const [, program = ''] = /^```js\n(.*?)^```$/ms.exec(read('docs/manual/1-getting-started.md')) ?? [];
+  writeFileSync(builtFile('chat.js'), program);
+  const start = (...args: readonly string[]): Running => spawnModule('chat.js', args, terminals);
+  const reads = (one: Running, text: string): Promise<string> => one.line((line) => line === `friend: ${text}`);
+  const end = async (one: Running): Promise<void> => {
+    one.hangUp();
+    expect([await one.ended, one.errors]).toEqual([{ code: 0, signal: null }, '']);
+  };
+
+  const ann = start('ann');
+  const bob = start('bob', (await ann.line()).replace('Invite: ', ''));
+  bob.write('Are you there?');
+  await reads(ann, 'Are you there?');
+  ann.write('Yes');
+  await reads(bob, 'Yes');
+  await end(bob);
+
+  ann.write('And now?');
+  const bobAgain = start('bob');
+  await reads(bobAgain, 'And now?');
+  await Promise.all([end(ann), end(bobAgain)]);
+  expect(bobAgain.output.filter((line) => line.startsWith('friend: '))).toEqual(['friend: And now?']);
 });
 
 test('the README and llms.txt open with the description in package.json', () => {
