@@ -43,14 +43,14 @@ function Stage() {
       <div className="guide">
         <p className="brand">hearsay</p>
         <h1>Word gets around, as far as you allow.</h1>
-        <p className="faint">Three people lend things. Ann and Cat are strangers, and Bob is a friend of both.</p>
+        <p className="intro faint">Three people lend things. Ann and Cat are strangers, and Bob is a friend of both.</p>
         <div aria-live="polite">{story.isOver ? <Outcome story={story} /> : <Steps {...phones} />}</div>
         {failure && (
           <p className="box" role="alert">
             {failure}
           </p>
         )}
-        <p className="faint small">
+        <p className="about faint small">
           Each phone runs <code>examples/lend</code> with its own node and storage. A relay on this computer holds their
           messages, and cannot read them.{' '}
           <button className="again" onClick={startAgain}>
@@ -65,8 +65,15 @@ function Stage() {
       </div>
       <figure className="source box">
         <figcaption className="faint small">
-          These lines of <code>examples/lend/src/lend.ts</code> do it. The tent is for <code>far</code>, two hops. The
-          keys are for <code>friends</code>, one hop. With <code>outbox</code>, an offer waits at the relay.
+          <p>
+            The same story as a complete program, which wraps the two methods of <code>shelf</code>. With{' '}
+            <code>outbox</code>, an offer waits at this page’s relay.
+          </p>
+          <p>
+            Save it as <code>shelf.mjs</code> in a project that has hearsay and zod. Run <code>node shelf.mjs ann</code>
+            . In further terminals, run it with <code>bob</code> and Ann’s invite in quotes, and with <code>cat</code>{' '}
+            and Bob’s.
+          </p>
         </figcaption>
         <pre tabIndex={0}>{CODE}</pre>
       </figure>

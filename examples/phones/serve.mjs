@@ -15,10 +15,11 @@ const here = (path) => fileURLToPath(new URL(path, import.meta.url));
 const root = here('../../');
 
 export async function servePhones(port) {
-  const site = await buildPhone(await startRelay());
+  const relay = await startRelay();
+  const site = await buildPhone(relay);
   // A port of its own gives each phone an origin, and so its own storage.
   const origins = { Ann: await host(site, 0), Bob: await host(site, 0), Cat: await host(site, 0) };
-  const stage = await buildStage(origins);
+  const stage = await buildStage(origins, relay);
   const url = await host(stage, port).catch((error) => {
     if (!['EADDRINUSE', 'EACCES'].includes(error.code)) throw error;
     console.log(`Port ${port} is not free, so this run takes another.`);
@@ -78,19 +79,14 @@ async function buildPhone(relay) {
   return files.set('service-worker.js', 'self.onactivate = () => self.registration.unregister();');
 }
 
-/** The lines of the lending page that the stage shows. They are read from its source, so that they stay true. */
-function excerpt() {
-  const lines = readFileSync(here('../lend/src/lend.ts'), 'utf8').split(/\r?\n/);
-  const shown = lines.filter((line) => /^(export )?const (AUDIENCES|NETWORK|tab|app|publish) =/.test(line));
-  return shown.map((line) => line.replace(/^export /, '')).join('\n');
-}
-
-async function buildStage(origins) {
+async function buildStage(origins, relay) {
+  // With this run's relay in it, a visitor can run the program as the stage shows it.
+  const code = readFileSync(here('shelf.mjs'), 'utf8').replace('wss://relay.example', relay);
   const run = randomUUID();
   const { outputFiles } = await build({
     entryPoints: { stage: here('Stage.tsx') },
     define: {
-      CODE: JSON.stringify(excerpt()),
+      CODE: JSON.stringify(code),
       ORIGINS: JSON.stringify(origins),
       RUN: JSON.stringify(run),
       'process.env.NODE_ENV': '"production"',

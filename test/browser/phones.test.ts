@@ -2,17 +2,25 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { builtFile, spawnModule, type Running } from '../support/child.ts';
 import { findChromium, openBrowser, type Browser, type Screen, type Tab } from './chromium.ts';
 import { find, press, ROOT, serveFiles, withFonts } from './shared-page.ts';
 
 const SCRIPT = `${ROOT}scripts/phones.js`;
 const LAPTOP = { width: 1360, height: 768, isCalm: true };
+const NARROW = { width: 390, height: 844, isCalm: true };
 const AT_FIRST = ['City bikeBob', 'Cordless drillAnn, via Bob', 'Step ladderAnn, via Bob'];
 const WITH_TENT = [...AT_FIRST, 'Tent for twoAnn, via Bob'];
 
-declare const document: { querySelectorAll(selector: string): Iterable<{ readonly textContent: string }> };
+interface Element {
+  readonly textContent: string;
+  remove(): void;
+  getBoundingClientRect(): { readonly top: number; readonly bottom: number };
+}
+declare const document: { querySelectorAll(selector: string): Iterable<Element> };
 
 const chromium = await findChromium();
 let command: ChildProcess;
@@ -87,16 +95,44 @@ test('the command refuses an argument that is no port', () => {
     await screenshot('last');
   });
 
-  test('the page shows the lines of the lending page that set the hops, the outbox and the wrapper', async () => {
+  test("on a narrow screen, the result and the tent on Cat's phone are in view together", async () => {
+    await tab.emulate(NARROW);
+    const boxOf = (selector: string, text: string) =>
+      Array.from(document.querySelectorAll(selector))
+        .filter(({ textContent }) => textContent.includes(text))
+        .map((element) => element.getBoundingClientRect())
+        .map(({ top, bottom }) => ({ top, bottom }))[0]!;
+    const result = await tab.run(boxOf, '.outcome', 'The tent');
+    const frame = await tab.run(boxOf, '#Cat iframe', '');
+    const tent = await phone('Cat').run(boxOf, '.card', 'Tent for two');
+    await screenshot('small', NARROW);
+    await tab.emulate(LAPTOP);
+    expect(result.top).toBeGreaterThanOrEqual(0);
+    expect(frame.top + tent.bottom).toBeLessThanOrEqual(NARROW.height);
+  });
+
+  test('the program on the page runs as it stands, and brings Cat the tent without the keys', async () => {
     const [code] = await tab.run(() => Array.from(document.querySelectorAll('.source pre'), (pre) => pre.textContent));
-    expect(code).toMatch(/far: \{ hops: 2 \}.*outbox: true.*tabNode\(.*withGossip\(.*app\.publish\(/s);
+    const folder = dirname(builtFile('shelf.js'));
+    writeFileSync(builtFile('shelf.js'), code!);
+    const inviteOf = async (one: Running) => (await one.line((line) => line.startsWith('Invite: '))).slice(8);
+    const ann = spawnModule('shelf.js', ['ann'], folder);
+    const bob = spawnModule('shelf.js', ['bob', await inviteOf(ann)], folder);
+    const cat = spawnModule('shelf.js', ['cat', await inviteOf(bob)], folder);
+    await cat.line((line) => line === 'I can borrow: tent');
+    await Promise.all([ann, bob, cat].map((one) => one.kill()));
+    expect(cat.output).not.toContain('I can borrow: keys');
+    expect([ann.errors, bob.errors, cat.errors]).toEqual(['', '', '']);
   });
 
   test('a reload keeps the offers and the switches, and a question reaches Ann while the others are off', async () => {
     await tab.reload();
     await find(tab, '#Ann .off');
     expect(await cardsOf('Cat')).toEqual(WITH_TENT);
-    if (process.env['PICTURE']) writeFileSync(`${ROOT}docs/pictures/phones.webp`, await tab.picture('webp'));
+    if (process.env['PICTURE']) {
+      await tab.run(() => [...document.querySelectorAll('.source')].forEach((source) => source.remove()));
+      writeFileSync(`${ROOT}docs/pictures/phones.webp`, await tab.picture('webp'));
+    }
     await press(phone('Cat'), 'Tent for two');
     await find(phone('Cat'), '[aria-label=Message]', '', 'focus');
     await tab.write('On Friday?');
