@@ -102,14 +102,14 @@ export async function importSeen(
   agent: string,
   lines: AsyncIterable<string> | Iterable<string>,
   damaged?: StoreOptions['damaged'],
-  isNew?: () => void,
+  isNew?: () => Promise<void> | void,
 ): Promise<number> {
   // A wrong file creates nothing.
   const entries = parsed(lines);
   const first = await entries.next();
   const store = await openWithoutEviction(dir, damaged);
   try {
-    if (!store.agents.includes(agent)) isNew?.();
+    if (!store.agents.includes(agent)) await isNew?.();
     if (first.done === true) return 0;
     return (await restoreSeen(store, agent, [first.value])) + (await restoreSeen(store, agent, entries));
   } finally {

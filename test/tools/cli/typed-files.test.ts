@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
+import { readSeed } from '../../../src/base/platform/seed-file.ts';
 import { nodeOptions, passwordWarnings } from '../../../src/tools/cli/up/options.ts';
 import { run } from './command.ts';
 
@@ -103,4 +104,6 @@ test('hearsay seen import reads a list that Windows saved', async () => {
       output: ['1 ids'],
       errors: saved === list ? [expect.stringContaining('These ids apply once the app "any" first runs in')] : [],
     });
+  // Without one, the node's first start would warn that its identity is lost.
+  expect(await readSeed(join(dir, 'node'))).toHaveLength(32);
 });

@@ -48,7 +48,12 @@ export function addStore(program: Command, terminal: Terminal): void {
   add('import', 'add the output of `export`, read from standard input; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
       const { importSeen } = await import('../../../store/seen/seen-export-import.ts');
-      const isNew = (): void => note(terminal, `These ids apply once the app "${topic}" first runs in ${dir}.`);
+      const hasDatabase = existsSync(join(dir, 'db'));
+      const isNew = async (): Promise<void> => {
+        note(terminal, `These ids apply once the app "${topic}" first runs in ${dir}.`);
+        // A node takes a database without an identity for a loss.
+        if (!hasDatabase) await (await import('../../../transport/identity.ts')).openIdentity(dir);
+      };
       line(terminal, `${await importSeen(dir, topic, linesOf(terminal), damaged, isNew)} ids`);
     },
   );
