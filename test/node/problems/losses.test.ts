@@ -1,6 +1,7 @@
 /** The console and `app.explain()` on lost messages, a wrong clock, and the latest message. */
 import { EventEmitter } from 'node:events';
 import { expect, test } from '@jest/globals';
+import { delayWhen, NEVER } from 'rxjs';
 import * as z from 'zod';
 import { withGossip } from '../../../src/index.ts';
 import { MAX_PROBLEMS, Problems } from '../../../src/node/problems/problems.ts';
@@ -45,6 +46,20 @@ test.each(['missed', 'dropped', 'outbox-trimmed', 'evicted', 'actions-dropped'])
     expect(printed.slice(MAX_PROBLEMS)).toEqual([expect.stringContaining(`3 messages lost (\`${name}\`).`)]);
   },
 );
+
+test('a close prints what `incoming` held, since no sender repeats it', async () => {
+  const town = new Programs();
+  const { ann, bob } = await town.friends();
+  const events = { line: String };
+  const [sender, receiver] = [
+    await town.until(ann.run('chat', withGossip(new EventEmitter(), { events }))),
+    await town.until(bob.run('chat', withGossip(new EventEmitter(), { events, incoming: delayWhen(() => NEVER) }))),
+  ];
+  await sender.publish('line', PRIVATE);
+  await town.pass(2_000);
+  await town.until(receiver.close());
+  expect(printed).toEqual([expect.stringContaining('1 message lost (`operator-dropped`: `incoming` ended')]);
+});
 
 test('`explain` names a wrong clock until a link succeeds', async () => {
   const town = new Programs();
