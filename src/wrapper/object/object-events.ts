@@ -15,6 +15,11 @@ export function outdated(method: string): Effect {
   return eventEffect({ name: 'outdated', reason, method });
 }
 
+export function notForwarded(method: string): Effect {
+  const reason = 'not forwarded, since `accept` could not judge a mark that the app did not know yet';
+  return eventEffect({ name: 'dropped', value: 'not-forwarded', method, reason, count: 1 });
+}
+
 /** Queues an event of the object's own agent. */
 export function laterOn(wire: Wire, { our }: Bowl, data: unknown = null): Effect {
   return { type: 'deliver', wire, sign: { type: 'fact', mark: 'later', data }, src: our, bytes: 0 };

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks, withGossip, type RuledMark } from '../../../src/index.ts';
 import { Circles, eventsOf, FAMILY, offer, shownBy } from './circles.ts';
-import { DAY_MS, marks, Offer, schemas, type Setup } from './lenders.ts';
+import { DAY_MS, marks, Offer, schemas, unsigned, type Setup } from './lenders.ts';
 
 const release = (change: Partial<Pick<RuledMark, 'schema' | 'ttlMs'>>, answer: z.ZodType = z.string()): Setup => ({
   marks: defineMarks({ offer: { ...schemas.offer, ...change }, answer }),
@@ -154,3 +154,50 @@ test.each([
     expect([shownBy(mum, bob), eventsOf(ann, 'failed')]).toEqual([['tent', ''], []]);
   },
 );
+
+describe('a mark that becomes `signed`', () => {
+  test('shows the signed items at a reader who has not updated, and after the update', async () => {
+    const { town, ann, bob, cat } = await late({ marks: unsigned });
+    await ann.post('tent');
+    await town.settle();
+    expect(shownBy(bob, cat)).toEqual(['tent', 'tent']);
+    await town.update(bob, { marks });
+    expect([bob.item('tent').by, eventsOf(bob, 'invalid-data')]).toEqual([ann.node.id, []]);
+  });
+
+  test('counts the earlier items that it hides, until their author publishes them again', async () => {
+    const { town, ann, bob } = await late({ marks: unsigned }, { marks: unsigned });
+    for (const id of ['saw', 'tent']) await ann.post(id);
+    await town.settle();
+    for (const one of [ann, bob]) {
+      await town.update(one, { marks });
+      expect(eventsOf(one, 'invalid-data')).toMatchObject([{ method: 'offer', reason: 'stored-unsigned', count: 2 }]);
+    }
+    for (const id of ['saw', 'tent']) await ann.post(id);
+    await town.settle();
+    await town.update(bob, {});
+    expect([bob.shown, eventsOf(bob, 'invalid-data').length]).toEqual([['saw', 'tent'], 1]);
+  });
+});
+
+test('a reply of an unknown mark asks for an update, which lists it', async () => {
+  const { town, ann, bob } = await late({ marks: defineMarks({ offer: schemas.offer }) });
+  await bob.post('tent');
+  await town.settle();
+  await ann.app.reply(ann.item('tent').address, 'answer', 'Friday?');
+  await town.settle();
+  expect([eventsOf(bob, 'unknown-mark'), bob.app.status.isOutdated]).toMatchObject([[{ method: 'answer' }], true]);
+  await town.update(bob, { marks });
+  expect([bob.letters, bob.app.status.isOutdated]).toEqual([['Friday?'], undefined]);
+});
+
+test.each([
+  ['is reported as not forwarded', () => true, [{ value: 'not-forwarded', method: 'answer', count: 1 }]],
+  ['needs no report without `accept`', undefined, []],
+])('a message that came before the app knew its mark %s', async (_, accept, reports) => {
+  const { town, ann, bob } = await late({ marks: defineMarks({ offer: schemas.offer }), ...(accept && { accept }) });
+  await ann.app.publish('answer', 'poll');
+  await town.settle();
+  await town.update(bob, { marks });
+  expect(eventsOf(bob, 'dropped')).toMatchObject(reports);
+});
