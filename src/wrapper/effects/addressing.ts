@@ -48,7 +48,7 @@ export function addressOf(
   for (const id of peopleIn(audience)) {
     const found = findPerson(id, settings, config, bowl);
     if ('reason' in found) throw badAudience(message, `name only friends who can get it (unlike ${id})`, found.reason);
-    readers.add(found.person);
+    for (const reader of found.readers) readers.add(reader);
   }
   return { hops: 1, readers: [...readers].sort() };
 }
@@ -81,23 +81,29 @@ function audienceOf(message: MarkedData, marks: MarkCodec): ItemAudience | undef
   return audience;
 }
 
-/** One device that can get the message is enough. */
+/**
+ * One device that can get the message is enough. A newly linked device lacks the friend's signed list, and so names
+ * each device that the user's other devices know.
+ */
 function findPerson(
   id: PeerId,
   { isSubscriber }: AddressingSettings,
   config: GossipConfig,
   bowl: Bowl,
-): { readonly person: PeerId } | { readonly reason: Unreachable | 'offline' } {
+): { readonly readers: readonly PeerId[] } | { readonly reason: Unreachable | 'offline' } {
   const { addressBook } = hostOf(bowl);
+  const readers: PeerId[] = [];
   let reason: Unreachable | 'offline' = 'not-a-pal';
   for (const device of addressBook.devicesNamedBy(id)) {
     // During its `onWatch`, a peer is no subscriber yet.
     const isAway = isSubscriber?.(device) === false && device !== bowl.src;
     const refusal = addressBook.refusalOf(device, config) ?? (isAway ? 'offline' : undefined);
-    if (refusal === undefined) return { person: personOf(device, bowl) };
-    if (reason === 'not-a-pal') reason = refusal;
+    const person = bowl.trust?.personOf?.(device);
+    if (refusal === undefined && person !== undefined) return { readers: [person] };
+    if (refusal === undefined) readers.push(device);
+    else if (reason === 'not-a-pal') reason = refusal;
   }
-  return { reason };
+  return readers.length > 0 ? { readers } : { reason };
 }
 
 function labelsIn({ to = [] }: ItemAudience): readonly string[] {

@@ -125,6 +125,18 @@ test('a bot answers the author of a question that a friend has forwarded, and no
   expect([senders, ann.got, cat.got]).toEqual([[cat.id], ['re: why?'], ['why?']]);
 });
 
+test('a newly linked device reaches all devices of a friend who has not sent it her list yet', async () => {
+  const { table, bot, ann } = await Table.seated('outbox');
+  const tablet = await table.link(ann);
+  for (const device of [ann, tablet]) await table.leave(device);
+  const second = await table.link(bot);
+  await table.after(second.whisper('by person', only(ann)), second.whisper('by device', only(tablet)));
+  for (const device of [second, bot]) await table.leave(device);
+  for (const device of [ann, tablet]) await table.come(device);
+  await table.pass(60_000);
+  expect([ann.got, tablet.got]).toEqual(Array(2).fill(['by person', 'by device']));
+});
+
 test('a bystander neither confirms a note nor counts as its recipient', async () => {
   const { table, bot, ann, cat } = await Table.seated();
   await table.leave(ann);
