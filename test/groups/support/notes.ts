@@ -5,9 +5,9 @@ import { withGossip } from '../../../src/index.ts';
 import { zustandState } from '../../../src/integrations/stores/index.ts';
 import type { Family, Storage } from '../invites/personal/family.ts';
 
-export async function notesAt(family: Family, { node, board }: Storage) {
+export async function notesAt(family: Family, { node, board }: Storage, wrap = withGossip) {
   const store = createStore(() => ({ note: '', cards: [] as { id: string; title: string }[] }));
-  const agent = withGossip(store, { state: zustandState(['note', 'cards']), text: ['note'] });
+  const agent = wrap(store, { state: zustandState(['note', 'cards']), text: ['note'] });
   const app = await family.until(node.run('notes', agent, { in: board }));
   const events: AgentEvent[] = [];
   app.events$.subscribe((event) => events.push(event));
