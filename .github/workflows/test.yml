@@ -1,4 +1,4 @@
-# The README's commands on each system. `.ci/run` is the whole check.
+# The static checks, and the README's commands on each system. `.ci/run` is the whole check.
 name: test
 
 on:
@@ -10,6 +10,21 @@ permissions:
   contents: read
 
 jobs:
+  check:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 'lts/*'
+          cache: npm
+      - run: npm ci
+      - run: npm run check
+      - run: npm run api -- --check
+
   test:
     strategy:
       fail-fast: false
