@@ -4,7 +4,7 @@ import { EventEmitter } from 'node:events';
 import * as current from '../../../src/index.ts';
 import { newRemains } from '../../support/nodes.ts';
 import { until } from '../../support/until.ts';
-import { versionOf } from '../../support/version.ts';
+import { NINTH, versionOf } from '../../support/version.ts';
 
 async function chatter(name: string, library: typeof current) {
   const { store, identity } = newRemains(name);
@@ -16,7 +16,7 @@ async function chatter(name: string, library: typeof current) {
 }
 
 test.each(['sender', 'receiver'])('a skip after an unblock works if the %s is on 0.9', async (old) => {
-  const earlier = await versionOf('ead6c7e9');
+  const earlier = await versionOf(NINTH);
   const ann = await chatter('ann', old === 'sender' ? earlier : current);
   const bob = await chatter('bob', old === 'sender' ? current : earlier);
   try {
