@@ -21,6 +21,7 @@ export interface ReorderPort {
   take(from: Peer, record: Uint8Array): boolean;
   /** Whether the peer's outbox may have rumors that this node has yet to read. */
   hasUnreadOutbox(from: Peer): boolean;
+  lacks(id: Uint8Array): boolean;
   /** At least this many rumors of the peer are missing, and its later ones have stopped waiting for them. */
   overtaken(from: Peer, count: number): void;
 }
@@ -29,6 +30,8 @@ export interface ReorderPort {
 interface Gap {
   id: Uint8Array;
   number: 0 | undefined;
+  /** The peer has left these rumors to its outbox, and so reports no loss. */
+  isOwed: boolean;
 }
 
 interface Queue {
@@ -113,13 +116,21 @@ export class ReorderBuffer {
   }
 
   /** Makes the peer's rumors wait for its outbox, which has earlier ones, up to this id. */
-  openGap(from: Peer, id: Uint8Array): void {
+  openGap(from: Peer, id: Uint8Array, isOwed: boolean): void {
     const open = this.#queues.get(from)?.gap;
-    if (open !== undefined) open.id = id;
-    if (open !== undefined || !this.#port.hasUnreadOutbox(from)) return;
-    const gap: Gap = { id, number: undefined };
-    from.wait(gap);
-    this.#queueOf(from).gap = gap;
+    const gap: Gap = { id, number: undefined, isOwed };
+    if (open !== undefined) {
+      open.id = id;
+      open.isOwed ||= isOwed;
+    } else if (this.#port.hasUnreadOutbox(from)) {
+      from.wait(gap);
+      this.#queueOf(from).gap = gap;
+    } else this.#reportIfUnfilled(from, gap);
+  }
+
+  /** An outbox can lack its rumors although it is read to its end, since its writer has yet to reach the relay. */
+  #reportIfUnfilled(from: Peer, { id, isOwed }: Gap): void {
+    if (isOwed && this.#port.lacks(id)) this.#port.overtaken(from, 1);
   }
 
   /** The id of the newest rumor for which the peer's link waits. */
@@ -163,7 +174,10 @@ export class ReorderBuffer {
   advance(nowMs: number): number {
     if (this.#queues.size === 0) return Infinity;
     for (const [from, queue] of this.#queues) {
-      if (queue.gap !== undefined && !this.#port.hasUnreadOutbox(from)) closeGap(queue);
+      if (queue.gap !== undefined && !this.#port.hasUnreadOutbox(from)) {
+        this.#reportIfUnfilled(from, queue.gap);
+        closeGap(queue);
+      }
       if (Math.abs(nowMs - (queue.stalledSinceMs ?? nowMs)) >= ORDER_WAIT_MS) this.#timedOut(from, queue);
     }
     this.release();

@@ -89,6 +89,21 @@ test('a line that its sender has lost since the Offer holds up later ones until 
   expect(bob.heard).toEqual(['second']);
 });
 
+test.each(['read', 'unread'] as const)('a line that is in no %s outbox yet is reported as overtaken', (outboxes) => {
+  const [ann, bob] = apart();
+  const { peers } = ann.exchange;
+  ann.link(bob);
+  settle(ann, bob);
+  peers.readsOutbox = () => true;
+  peers.get('bob')!.losses.leaveToOutbox(new Uint8Array(16).fill(1));
+  ann.publish('second');
+  bob.outboxes = outboxes;
+  settle(ann, bob);
+  bob.outboxes = 'read';
+  settle(bob);
+  expect([bob.heard, bob.events]).toEqual([['second'], ['1 of ann overtaken']]);
+});
+
 test('behind a line that another peer is slow to bring, a large backlog is requested one window at a time', () => {
   const [ann, bob] = offered();
   const cat = new TestPeer('cat');
