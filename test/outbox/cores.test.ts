@@ -3,13 +3,15 @@ import { describe, expect, test } from '@jest/globals';
 import type { ConfirmedTime } from '../../src/base/confirmed-time.ts';
 import fc from 'fast-check';
 import type { PeerId } from '../../src/base/ids.ts';
+import { HEAD_POKE, REPLY_POKE } from '../../src/marks/reserved-paths.ts';
 import { BodyReferences, MAX_FOREIGN } from '../../src/outbox/core/body-references.ts';
 import { ChainMirror, type PlannedWrite } from '../../src/outbox/core/chain-mirror.ts';
 import { Contacts, MAX_STRANGERS } from '../../src/outbox/core/contacts.ts';
 import { draftsOf, stand, STANDING_MS } from '../../src/outbox/core/drafts.ts';
 import { MAX_CONTENT_BYTES, MAX_DELETIONS, MAX_READERS, newHead, OwnChain } from '../../src/outbox/core/own-chain.ts';
 import { BY_RUMORS, FRESH, gapBefore, MAX_WANTED, newPosition, want } from '../../src/outbox/core/read-position.ts';
-import { entriesIn, type Entry, type ReferenceEntry } from '../../src/outbox/format/entries.ts';
+import { encodeEntries, entriesIn, type Entry, type ReferenceEntry } from '../../src/outbox/format/entries.ts';
+import { endsItems } from '../../src/outbox/writing/chain-trimmer.ts';
 
 const [ann, bob, cat, ray] = ['ann', 'bob', 'cat', 'ray'] as [PeerId, PeerId, PeerId, PeerId];
 const newChain = (): OwnChain => new OwnChain(newHead('epoch'), [], () => undefined);
@@ -75,6 +77,15 @@ describe('the own chain', () => {
     chain.update({ confirmed: 2 });
     chain.delete(chain.oldest(Infinity));
     expect(slotsIn(chain)).toEqual([{ ann: FRESH + 1 }, {}, { ann: 3 }]);
+  });
+
+  test('sheds withdrawals last', () => {
+    const chain = newChain();
+    for (const mark of [HEAD_POKE, REPLY_POKE, HEAD_POKE, REPLY_POKE])
+      chain.add({ ...draft([ann]), content: encodeEntries([{ type: 'poke', mark, payload: new Uint8Array(1) }]) }, 0);
+    chain.update({ confirmed: 4 });
+    const shed = (bytes: number) => chain.oldest(bytes, 0, endsItems).map(({ serial }) => serial);
+    expect([shed(1), shed(chain.bytes * 0.6)]).toEqual([[2], [2, 4, 1]]);
   });
 
   test('has one envelope on a subject for each reader, and leaves an unchanged one alone', () => {

@@ -1,6 +1,7 @@
 /** Deletes the own envelopes that are too old or too many. Readers find a gap, and the writer gets an event. */
 import { confirmedNow, localTimeOf } from '../../base/confirmed-clock.ts';
 import { ITEM_BYTES } from '../../keepers/wire.ts';
+import { HEAD_POKE, OWN_POKE } from '../../marks/reserved-paths.ts';
 import { revealGap } from '../core/drafts.ts';
 import { MAX_CHAIN_BYTES, type OwnEnvelope, type OwnChain } from '../core/own-chain.ts';
 import { entriesIn } from '../format/entries.ts';
@@ -29,7 +30,7 @@ export class ChainTrimmer {
       const unsent = expired.filter(({ added, subject }) => added > chain.head.confirmed && subject === undefined);
       this.#delete(context, chain, expired);
       this.#report(context, unsent, 'age');
-      this.#shed(context, chain, chain.oldest(chain.bytes - MAX_CHAIN_BYTES), 'size');
+      this.#shed(context, chain, chain.oldest(chain.bytes - MAX_CHAIN_BYTES, 0, endsItems), 'size');
     }
     return localTimeOf(clock, Math.min(...Array.from(records.chains.values(), ({ expiresMs }) => expiresMs)));
   }
@@ -64,4 +65,9 @@ export class ChainTrimmer {
     const [, app] = [...records.apps].find(([topic]) => context.endsWith(topic)) ?? [];
     events.emit({ type: 'outbox-trimmed', agent: app?.name, reason, count });
   }
+}
+
+/** Without a head, a reader keeps a withdrawn item, and without its key, the user's other device cannot withdraw it. */
+export function endsItems({ content }: OwnEnvelope): boolean {
+  return entriesIn(content).some((entry) => entry.type === 'poke' && [HEAD_POKE, OWN_POKE].includes(entry.mark));
 }
