@@ -75,6 +75,7 @@ export class Introductions {
 
   async post(sessions: readonly KeeperSession[], isRetry: boolean): Promise<Outcome> {
     if (isRetry) this.#refused = new WeakMap();
+    const { clock } = this.#port;
     const { contacts, mail } = this.#port.records;
     let readers: ReadonlySet<PeerId> | undefined;
     const hasPokes = (peer: PeerId): boolean => (readers ??= this.#readersOfPokes()).has(peer);
@@ -84,12 +85,15 @@ export class Introductions {
       WIDTH,
       async (peer): Promise<Outcome> => {
         const contact = contacts.of(peer);
-        if (contacts.isReader(peer) && !contact.isDue && contact.redeemed.length === 0 && !hasMail(peer)) return 'done';
+        const hasNews = contact.isDue || contact.redeemed.length > 0 || hasMail(peer);
+        if (!hasNews && (contacts.isReader(peer) || contacts.isPausing(peer, clock.now()))) return 'done';
+        const lacking = sessions.filter((session) => !session.hasIntroduced(peer));
         // A former pal needs the secret to learn that it was dropped, and to get its tombstones.
         const isFriend = this.#port.audiences.isTarget(peer) || (contact.pal !== undefined && hasPokes(peer));
         const secret = isFriend && !this.#port.audiences.isRemoved(peer) ? this.#port.keys.secret : undefined;
         const refusals = await Promise.all(sessions.map((session) => this.#postTo(session, peer, secret)));
         if (refusals.includes(undefined)) contacts.posted(peer, contact, secret !== undefined);
+        if (!hasNews && lacking.some((session) => session.hasIntroduced(peer))) contacts.sought(peer, clock.now());
         // Without the secret, a friend reads nothing.
         if (!contact.hasOurs && this.#port.audiences.isTarget(peer) && refusals.every((refused) => refused === 'full'))
           return 'full';

@@ -61,6 +61,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'chain-reader MAX_RUN_ENTRIES',
     'changes MAX_PART_LENGTH',
     'compaction MAX_RECORDS_PER_ID',
+    'contacts MAX_PAUSE_MS',
     'device-group-reconciler MAX_PAUSE_MS',
     'device-sync MAX_BATCH_BYTES',
     'drafts MAX_HELD_LENGTH',
