@@ -17,6 +17,8 @@ export interface BodyReference {
   readonly isChecked?: boolean | undefined;
   /** An own rumor is listed with this body, which no relay has had. */
   readonly isUnconfirmed?: boolean | undefined;
+  /** Envelopes list the rumor under a placeholder, since no relay had room. `own`: it was unconfirmed then. */
+  readonly withheld?: 'own' | 'forward' | undefined;
 }
 
 /** The most references to the uploads of others (our choice: as many as a log has rumors). */
@@ -28,6 +30,7 @@ export class BodyReferences {
   /** Least recently listed first. */
   readonly #foreign = new Map<string, BodyReference>();
   readonly #unsettled = new Set<string>();
+  readonly #withheld = new Set<string>();
   readonly #changed: (id: string) => void;
   #expiresMs = Infinity;
 
@@ -49,6 +52,11 @@ export class BodyReferences {
     return [...this.#unsettled];
   }
 
+  /** The ids whose keys may replace their placeholders, since a relay has the body or its erasure. */
+  get toList(): readonly string[] {
+    return [...this.#withheld].filter((id) => !this.#unsettled.has(id));
+  }
+
   get unconfirmed(): number {
     return this.unsettled.filter((id) => this.of(id)?.isUnconfirmed === true).length;
   }
@@ -58,7 +66,7 @@ export class BodyReferences {
   }
 
   set(id: string, reference: BodyReference | undefined): void {
-    for (const known of [this.#own, this.#foreign, this.#unsettled]) known.delete(id);
+    for (const known of [this.#own, this.#foreign, this.#unsettled, this.#withheld]) known.delete(id);
     if (reference !== undefined) this.#put(id, reference);
     this.#changed(id);
     const [oldest] = this.#foreign.keys();
@@ -113,6 +121,7 @@ export class BodyReferences {
   #put(id: string, reference: BodyReference): void {
     (reference.upload === undefined ? this.#foreign : this.#own).set(id, reference);
     if (reference.upload === 'due' || reference.upload === 'erasing') this.#unsettled.add(id);
+    if (reference.withheld !== undefined) this.#withheld.add(id);
     this.#expiresMs = Math.min(this.#expiresMs, reference.untilMs);
   }
 }
