@@ -40,7 +40,11 @@ export interface BackupsPort {
   deviceLists(): ReadonlyMap<string, unknown>;
   restore(): RestoreKind | undefined;
   recoveryKey(): RecoveryKey | undefined;
-  /** Takes the {@link deviceLists} of the backup's maker. @returns whether they are saved */
-  takeDeviceLists(lists: readonly unknown[]): Promise<boolean>;
-  hasDeviceLists(): boolean;
+  /** The user's friends, labels, blocks and configs. `undefined` while they are not known. */
+  trust(): unknown;
+  /** Pending while {@link trust} may lack a block or a change of a config. Never rejects. */
+  savingTrust(): Promise<void> | undefined;
+  /** Takes the {@link deviceLists} and the {@link trust} of the backup's maker. @returns whether they are saved */
+  takeFriends(lists: readonly unknown[], trust: unknown): Promise<boolean>;
+  hasFriends(): boolean;
 }

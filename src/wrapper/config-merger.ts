@@ -97,6 +97,6 @@ export class ConfigMerger {
   }
 }
 
-function keyOf({ name, peer }: AgentEvent): string {
-  return `${name} ${peer}`;
+function keyOf({ name, peer, value }: AgentEvent): string {
+  return `${name} ${peer} ${value}`;
 }

@@ -33,7 +33,14 @@ export interface TrustSettingsSyncPort {
   devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
   /** Called when apps have to read their settings and warnings again. */
   trustChanged(): void;
+  /** Called when {@link TrustSettingsSync.all} has changed. */
+  listsChanged(): void;
 }
+
+/** A choice of another device that would widen this one's trust, or may. */
+export type SettingChange =
+  | { readonly change: 'unblock'; readonly peer: PeerId }
+  | { readonly change: 'config'; readonly app: string; readonly option: string; readonly value: unknown };
 
 /** Registers by their keys in the map. */
 export type AllTrust = Readonly<Record<string, Registers>>;
@@ -59,6 +66,7 @@ export class TrustSettingsSync {
   readonly #justBlocked = new Set<string>();
   #warnings: readonly AgentEvent[] = [];
   #queue: Promise<void> = Promise.resolve();
+  #queued = 0;
   #isDue = false;
   #isClosed = false;
   #cancelRetry: () => void = () => undefined;
@@ -71,6 +79,43 @@ export class TrustSettingsSync {
   /** Warnings that every app under `withGossip` raises as events. */
   get warnings(): readonly AgentEvent[] {
     return this.#warnings;
+  }
+
+  get all(): AllTrust {
+    return Object.fromEntries(this.#savedKeys.map((key) => [key, this.#saved(key)]));
+  }
+
+  /** The reconciliations that have yet to end, if any. Never rejects. */
+  get pending(): Promise<void> | undefined {
+    return this.#queued > 0 ? this.#queue : undefined;
+  }
+
+  /**
+   * Merges only the blocks among the registers of a device that may have been stolen.
+   * @returns what else a merge would have changed
+   */
+  async takeBlocks(given: unknown): Promise<readonly SettingChange[]> {
+    const entries = Object.entries(isRecord(given) ? given : {}).map(
+      ([key, one]) => [key, mergedAt(key, [one])] as const,
+    );
+    const blocksIn = (all: Registers): Registers =>
+      Object.fromEntries(Object.entries(all).filter(([, [isOn]]) => isOn === true));
+    const lists = entries.filter(([key]) => listAt(key) !== undefined);
+    await this.reconciled(Object.fromEntries(lists.map(([key, registers]) => [key, blocksIn(registers)])));
+    const changes = entries.flatMap(([key, theirs]) =>
+      Object.entries(mergedAt(key, [this.#saved(key), theirs])).flatMap(([name, [value]]): SettingChange[] => {
+        if (key.startsWith(APP_TRUST))
+          return [{ change: 'config', app: key.slice(APP_TRUST.length), option: name, value }];
+        return listAt(key) === 'blocked' && value === false ? [{ change: 'unblock', peer: name as PeerId }] : [];
+      }),
+    );
+    return changes.filter((change) => this.lacks(change));
+  }
+
+  lacks(change: SettingChange): boolean {
+    if (change.change === 'unblock') return this.#port.pals.blocked().includes(change.peer);
+    const [value = null] = this.#saved(APP_TRUST + change.app)[change.option] ?? [];
+    return !isEqual(value, change.value);
   }
 
   /** Schedules a reconciliation, after a change of the map, of a block, or of the config of the app with that name. */
@@ -108,7 +153,8 @@ export class TrustSettingsSync {
   }
 
   #enqueue(run: () => Promise<void>): Promise<void> {
-    const done = this.#queue.then(() => (this.#isClosed ? undefined : run()));
+    this.#queued += 1;
+    const done = this.#queue.then(() => (this.#isClosed ? undefined : run())).finally(() => (this.#queued -= 1));
     this.#queue = done.catch(() => undefined);
     return done;
   }
@@ -165,6 +211,7 @@ export class TrustSettingsSync {
       await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
     }
     await Promise.all(news.filter(([key]) => listAt(key) !== undefined).map((entry) => save(...entry)));
+    this.#port.listsChanged();
   }
 
   /** Reads the configs of the stale apps from the store, because an app need not be running. */

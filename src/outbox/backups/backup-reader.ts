@@ -10,7 +10,8 @@ import type { OutboxPort } from '../outbox-port.ts';
 import type { KeeperLinks } from '../relays/keeper-links.ts';
 import type { KeeperSession } from '../relays/keeper-session.ts';
 import { MAX_BACKUP_BYTES } from './backup-chain.ts';
-import { FRIENDS_CONTEXT, HEADER } from './backup-writer.ts';
+import { FRIENDS_CONTEXT, HEADER, TRUST } from './backup-writer.ts';
+import { trustIn } from './trust-pages.ts';
 
 export interface BackupReaderPort extends Pick<OutboxPort, 'clock' | 'network'> {
   readonly backups: BackupsPort;
@@ -40,6 +41,8 @@ export class BackupReader {
   #isReading = false;
   #isDue = false;
   #batches = 0;
+  /** The value of `#batches` at which a wait has last run out, so that a start waits for a silent relay only once. */
+  #silentAt: number | undefined;
   #waiting: (() => void)[] = [];
 
   constructor(key: RecoveryKey, port: BackupReaderPort) {
@@ -54,13 +57,17 @@ export class BackupReader {
     if (!this.#isReading && (this.#hasWork || this.#waiting.length > 0)) void this.#run();
   }
 
-  /** Resolves once the running apps have their records, or no relay is about to bring more. */
+  /** Resolves once the device and its running apps have their records, or no relay is about to bring more. */
   settled(): Promise<void> {
+    if (this.#silentAt === this.#batches) return Promise.resolve();
     return new Promise((resolve) => {
       const watch = (batches: number): (() => void) =>
         this.#port.clock.after(PATIENCE_MS, () => {
-          if (this.#batches === batches) resolve();
-          else cancel = watch(this.#batches);
+          if (this.#batches > batches) cancel = watch(this.#batches);
+          else {
+            this.#silentAt = batches;
+            resolve();
+          }
         });
       let cancel = watch(this.#batches);
       this.#waiting.push(resolve, () => cancel());
@@ -74,7 +81,7 @@ export class BackupReader {
   }
 
   get #hasWork(): boolean {
-    return !this.#port.backups.hasDeviceLists() || this.#port.apps().some((app) => app.isRecovering);
+    return !this.#port.backups.hasFriends() || this.#port.apps().some((app) => app.isRecovering);
   }
 
   async #run(): Promise<void> {
@@ -107,7 +114,9 @@ export class BackupReader {
     const { backups, links } = this.#port;
     const contents = await this.#read(FRIENDS_CONTEXT, sessions);
     if (contents === undefined || (contents.length === 0 && !links.areAll(sessions))) return false;
-    if (!(await backups.takeDeviceLists(contents.filter((content) => !isHeader(content)).map(dataOf)))) return false;
+    const marked = (mark: string): readonly unknown[] => contents.filter((one) => markOf(one) === mark).map(dataOf);
+    if (!(await backups.takeFriends(marked('friend'), trustIn(marked(TRUST))))) return false;
+    this.#batches += 1;
     this.#wasKept = contents.length > 0;
     return true;
   }

@@ -101,7 +101,51 @@ test('a label and a friendship that only the backup has bring nobody a later ite
   await lose(ann);
   const next = await restore(ann, backup);
   expect([next.shown, mum.shown, bob.shown]).toEqual([['family', 'friends'], ['friends'], []]);
-  expect(eventsOf(next, 'unrecovered')).toMatchObject([{ detail: expect.arrayContaining([mum.node.id, bob.node.id]) }]);
+  expect([next.node.pals.lists(), next.node.pals.blocked(), eventsOf(next, 'unrecovered')]).toEqual([
+    [],
+    [bob.node.id],
+    [],
+  ]);
+});
+
+test('a `tell` that only the backup has brings nobody a later item, and the app is told whom it admits', async () => {
+  const { town, ann, bob, backUp, lose, restore } = await withRelay();
+  const backup = await backUp(ann);
+  await town.until(ann.app.configure({ tell: { label: 'family' } }));
+  await offer(ann, 'a', {});
+  await lose(ann);
+  const next = await restore(ann, backup);
+  expect(bob.shown).toEqual([]);
+  expect(eventsOf(next, 'unrecovered')).toMatchObject([{ value: 'stale' }, { value: 'trust', detail: [bob.node.id] }]);
+});
+
+test('a withdrawal that comes before its key takes effect with the records', async () => {
+  const { town, ann, bob, backUp, lose, restore } = await withRelay();
+  const backup = await backUp(ann);
+  for (const id of 'ab') await ann.post(id);
+  await lose(ann);
+  await town.stopRelay();
+  const next = await restore(ann, backup);
+  expect(await next.app.withdraw('offer', 'a')).toBe(false);
+  await town.startRelay();
+  await town.pass(120_000);
+  expect([next.shown, bob.shown]).toEqual([['b'], ['b']]);
+});
+
+test('a reply that a restored phone has recovered survives the loss of that phone', async () => {
+  const { town, ann, bob, backUp, lose, restore } = await withRelay();
+  await bob.post('a');
+  await lose(bob);
+  const first = await backUp(ann);
+  await ann.app.reply(ann.item('a').address, 'answer', 'Friday?');
+  await lose(ann);
+  const second = await restore(ann, first);
+  const backup = await backUp(second);
+  await lose(second);
+  await restore(second, backup);
+  await town.start(bob);
+  await town.pass(20_000);
+  expect(bob.letters).toEqual(['Friday?']);
 });
 
 test('a question that no friend had read arrives, and the restored asker reads its answer', async () => {
@@ -131,7 +175,7 @@ test('a revoked backup reads no records, not even those from before its revocati
   const thief = await town.lender('Thief', { ...ann.setup, node: { ...ann.setup.node, backup } });
   await town.settle();
   expect([thief.shown, await thief.app.withdraw('offer', 'a')]).toEqual([[], false]);
-  expect(eventsOf(thief, 'unrecovered')).toHaveLength(1);
+  expect(eventsOf(thief, 'unrecovered')).toMatchObject([{ value: 'old-trust' }, { value: 'no-records' }]);
 });
 
 test('under `pass` an item adds nothing for the backup, and the restored app is told', async () => {

@@ -48,7 +48,8 @@ test('without an outbox, a reader hands a signed edit back, and the app is told 
   const { town, ann } = await new Circles().household();
   await offer(ann, 'a', FAMILY);
   const restored = await replace(town, ann, () => offer(ann, 'a', FAMILY, 'edited'));
-  expect([restored.shown, eventsOf(restored, 'unrecovered').length]).toEqual([['edited'], 1]);
+  expect(restored.shown).toEqual(['edited']);
+  expect(eventsOf(restored, 'unrecovered')).toMatchObject([{ value: 'old-trust' }, { value: 'no-records' }]);
 });
 
 test('an answer whose key the backup lacks is reported', async () => {

@@ -79,7 +79,6 @@ const SETTINGS: Readonly<Record<string, History['settings']>> = {
   'ending-shed': { MAX_CHAIN_BYTES: 32_768 },
   'secret-forgotten': { MAX_STRANGERS: 1 },
   'seeks-proxy': { pass: 'stem' },
-  'listed-at-full-relay': { quotaBytes: 65_536 },
 };
 
 const countsOneItem = (event: string): Case =>
@@ -243,12 +242,15 @@ const CASES: Readonly<Record<string, Case>> = {
     for (const { syncs } of [bob, sender, bob]) syncs.push(ledger.tick());
     yield lapse('closing', bob, { sender, message: write(sender, 'line') });
   },
-  *'choice-on-lost-device'({ ledger, bob, restore, lapse }) {
+  *'choice-on-lost-device'({ ledger, bob, restore, tell, lapse }) {
     const saved = ledger.choose(bob, 'family', 'Ann', true);
     const backedUpAt = ledger.tick();
     const later = ledger.choose(bob, 'family', 'Cat', true);
+    const narrowing = ledger.choose(bob, 'blocked', 'Ann', true);
+    bob.syncs.push(ledger.tick());
     const next = Object.assign(restore(bob), { backedUpAt });
-    yield* [later, saved].map((choice) => lapse('choice-holds', next, { choice }));
+    tell(next, 'unrecovered', { code: 'stale' });
+    yield* [later, saved, narrowing].map((choice) => lapse('choice-holds', next, { choice }));
   },
   *'choice-about-lost-device'({ ledger, ann, bob, add, restore, lapse }) {
     const next = restore(ann);
@@ -266,10 +268,6 @@ const CASES: Readonly<Record<string, Case>> = {
       show(bob, { status: { unconfirmed } });
       yield lapse('closes', bob);
     }
-  },
-  *'listed-at-full-relay'({ ann, bob, cat, write, tell, lapse }) {
-    tell(ann, 'keeper-refused');
-    yield* [ann, cat].map((by) => lapse('audience', bob, { message: write(by, 'line'), wasListed: true }));
   },
 };
 

@@ -18,8 +18,6 @@ interface Lapse extends Violation {
   readonly isNewcomer?: boolean;
   /** The message has used up one of the count of `Missed`. */
   readonly isCounted?: boolean;
-  /** The phone was in the message's audience when it first read the outboxes after the writing. */
-  readonly wasListed?: boolean;
 }
 
 interface LapseExcuse {
@@ -34,7 +32,6 @@ interface LapseExcuse {
 const MIN_APART_BYTES = 900;
 const BODY_LIFE_MS = 30 * DAY;
 const MAILBOX_STEMS = 48;
-const RUMOR_OVERHEAD_BYTES = 300;
 const SEEN_RETENTION_MS = 14 * DAY;
 
 /** An author gets an own message for the first time. */
@@ -73,16 +70,6 @@ function mayHoldUp(ledger: Ledger, message: Message, sender: Phone, reader: Phon
 }
 
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
-  'left-the-log': {
-    manual: 'A message can arrive after later ones, without `missed`, if 16,384 newer ones have pushed it out',
-    promises: ['order'],
-    applies({ messages, settings: { MAX_RUMORS = Infinity, maxPayloadWindowBytes = Infinity } }, { message }) {
-      const newer = messages.slice(message?.number).filter(({ state }) => state !== 'refused');
-      // The journal has a message once for the log, and once for the outbox.
-      const size = newer.reduce((sum, { bytes = 0 }) => sum + 2 * (bytes + RUMOR_OVERHEAD_BYTES), 0);
-      return newer.length >= MAX_RUMORS || size >= maxPayloadWindowBytes;
-    },
-  },
   'own-from-quarantine': {
     manual: 'and a later update adds it again. Your handler then gets your own message.',
     promises: ['once'],
@@ -200,14 +187,18 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     applies: (_, { phone }) => phone.screen.status.unanswered !== undefined,
   },
   'choice-on-lost-device': {
-    manual: 'An earlier one lacks newer friends, revives dropped and blocked ones',
+    manual: 'A change that had not reached the relay is lost with its device.',
     promises: ['choice-holds'],
     applies(ledger, { choice }) {
       if (choice === undefined || choice.tick < ledger.beganAt || !choice.by.isLost) return false;
-      const { by, tick } = choice;
-      return (
-        by.successor === undefined || ledger.phonesOf(by.person).some(({ backedUpAt = Infinity }) => backedUpAt < tick)
-      );
+      const { by, tick, list, isOn } = choice;
+      const { successor } = by;
+      if (successor === undefined) return true;
+      if (!ledger.phonesOf(by.person).some(({ backedUpAt = Infinity }) => backedUpAt < tick)) return false;
+      const events: readonly Cause[] = isOn === (list === 'blocked') ? ['old-trust'] : ['old-trust', 'stale'];
+      const isAtRelay =
+        by.syncs.some((at) => at > tick) && ledger.relayChangedAt < tick && successor.cheatedAt.length === 0;
+      return successor.reports.some((one) => isOneOf(one, events)) || (!isAtRelay && ledger.settings.noOutbox !== true);
     },
   },
   'choice-about-lost-device': {
@@ -264,16 +255,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       message.by.rolledBackAt > message.tick &&
       !choices.some(({ by, whom, tick }) => by === message.by && whom === phone.person && tick > message.tick),
   },
-  'listed-at-full-relay': {
-    manual: 'If you then block that friend, the friend still gets the message once there is room.',
-    promises: ['audience'],
-    applies: ({ settings }, { message, wasListed }) =>
-      settings.quotaBytes !== undefined &&
-      wasListed === true &&
-      [...(message?.holders ?? [])].some(
-        ([sender, hadAt]) => sender.reported(['keeper-refused'], sender.syncs.findLast((at) => at < hadAt) ?? 0) > 0,
-      ),
-  },
   'listed-at-lying-relay': {
     manual: "The relay can keep what a writer has taken back, for that envelope's first audience.",
     promises: ['audience'],
@@ -327,7 +308,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     },
   },
   'introduces-again': {
-    manual: "your device leaves a small introduction at the relay again after each of that friend's visits",
+    manual: 'your device repeats a small introduction at the relay, with pauses that grow from an hour to 30 days',
     promises: ['rests'],
     // No API says whom an introduction is for, so it takes a device with which this one is not friends both ways.
     applies: (ledger, { phone }) =>

@@ -9,7 +9,16 @@ const appOf = ({ kind }: Message): string => (kind === 'entry' ? 'list' : 'app')
 
 /** The name of an event, or the code of a cause: the `value` of an app's event, or else its `reason`. */
 export type Cause =
-  AgentEventName | LossCode | 'dropped' | 'outbox-trimmed' | 'pal-added' | 'size' | 'too-large' | 'trust';
+  | AgentEventName
+  | LossCode
+  | 'dropped'
+  | 'outbox-trimmed'
+  | 'pal-added'
+  | 'size'
+  | 'too-large'
+  | 'trust'
+  | 'old-trust'
+  | 'stale';
 
 const MISSED_REPLY: readonly Cause[] = ['reply-room', 'reply-key'];
 const MISSED_RUMOR: readonly Cause[] = ['left-log', 'left-outbox', 'not-at-relay', 'device-removed', 'overtaken'];

@@ -62,10 +62,8 @@ export function checkArrivals(ledger: Ledger): void {
     const text = `${reader.name} has ${message.name}`;
     if (message.state === 'refused') ledger.broke('refused-stays', text);
     if (mayHave(ledger, reader, message, tick, tick)) continue;
-    const listedAt = Math.min(tick, reader.syncs.find((at) => at > message.tick) ?? tick);
-    const wasListed = mayHave(ledger, reader, message, tick, listedAt);
     const wasEverListed = mayHave(ledger, reader, message, tick, message.tick);
-    judgeLapse(ledger, { promise: 'audience', text, phone: reader, message, wasListed, wasEverListed });
+    judgeLapse(ledger, { promise: 'audience', text, phone: reader, message, wasEverListed });
   }
 }
 
