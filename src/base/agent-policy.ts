@@ -16,6 +16,8 @@ export interface Trust {
   listed?(list: 'targets' | 'leeches' | 'blocked' | 'forgotten'): readonly PeerId[] | undefined;
   /** @internal Whether the user or a friend has removed this device of theirs. */
   isRemoved?(peer: PeerId): boolean;
+  /** @internal Whether the user has removed this very device, and nobody has added it since. */
+  isCutOff?(): boolean;
   /** @internal The present devices of the friend who has removed this one. */
   successorsOf?(peer: PeerId): readonly PeerId[] | undefined;
   /** @internal Set on a device from a backup. */

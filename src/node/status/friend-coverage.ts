@@ -7,7 +7,7 @@ import type { CorePort, GroupsPart } from '../groups-part.ts';
 import type { GossipStatus } from './status-stream.ts';
 
 type FriendCoveragePort = Pick<CorePort, 'events' | 'host'>;
-type Devices = Pick<GroupsPart, 'gestures' | 'isOurs' | 'backups' | 'personOf'>;
+type Devices = Pick<GroupsPart, 'gestures' | 'isOurs' | 'backups' | 'personOf' | 'isCutOff'>;
 
 const WARNED_DEVICES = 0.8 * MAX_FRIEND_DEVICES;
 
@@ -31,7 +31,7 @@ export class FriendCoverage {
       this.#port.events.emit({ type: 'many-friends', devices, limit: MAX_FRIEND_DEVICES });
   }
 
-  flagsOf(app: string): Pick<GossipStatus, 'needsMeeting' | 'unanswered' | 'unansweredBy' | 'isSyncing'> {
+  flagsOf(app: string): Pick<GossipStatus, 'needsMeeting' | 'unanswered' | 'unansweredBy' | 'isSyncing' | 'isRemoved'> {
     const { gestures, backups } = this.#devices;
     const leftOut = this.#leftOutBy(app);
     const doubtful = backups?.restore() === undefined ? gestures?.unconvinced : gestures?.unheard;
@@ -42,6 +42,7 @@ export class FriendCoverage {
     return {
       ...(this.#targets.size > MAX_FRIEND_DEVICES && { needsMeeting: true }),
       ...(unanswered.length > 0 && { unanswered: unanswered.length, unansweredBy }),
+      ...(this.#devices.isCutOff === true && { isRemoved: true }),
       ...(reachesNobody && { isSyncing: true }),
     };
   }

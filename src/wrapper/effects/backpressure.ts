@@ -1,5 +1,6 @@
 /** Refuses the app's new messages before a core has seen them, so that an overload causes no restart. */
 import type { Bowl } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { bytesBeforeLast } from '../../base/util/bytes-before-last.ts';
 import { hostOf } from '../../base/wrapper-host.ts';
 import type { GossipCore } from '../core/gossip-core.ts';
@@ -19,4 +20,14 @@ export function expectRoomToPublish(core: GossipCore<Body>, messages: readonly N
     'disk-and-relay',
     bytesBeforeLast(messages, ({ bytes }) => bytes),
   );
+}
+
+/**
+ * Friends refuse a removed device. Strangers, whom only `anybody` admits, do not know of the removal.
+ * @throws HearsayError `HEARSAY_NOT_A_MEMBER`
+ */
+export function expectNotRemoved({ config }: Pick<GossipCore<Body>, 'config'>, { trust }: Bowl): void {
+  if (config.tell === 'anybody' || trust?.isCutOff?.() !== true) return;
+  const message = 'This device was removed from your devices, so no friend would get this. Link it again.';
+  throw new HearsayError('HEARSAY_NOT_A_MEMBER', { field: 'device', message });
 }

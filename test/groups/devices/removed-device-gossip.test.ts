@@ -1,9 +1,11 @@
 /** Apps among friends, and a device that its user has removed. */
 import { describe, expect, test } from '@jest/globals';
-import { defineMarks, withGossip } from '../../../src/index.ts';
+import { defineMarks, withGossip, type Agent } from '../../../src/index.ts';
 import { Timed, type Device } from '../support/timed.ts';
 
 const marks = defineMarks({ note: String });
+/** A removed device refuses `publish`, which a thief would not. */
+const writer: Agent = { onPoke: ({ data }) => marks.invent('note', String(data)) };
 
 test.each(['pals', 'anybody'] as const)('under %s, a removed device is neither heard nor told', async (whos) => {
   const world = new Timed();
@@ -11,7 +13,7 @@ test.each(['pals', 'anybody'] as const)('under %s, a removed device is neither h
   await bob.befriend(laptop);
   const phone = await laptop.link();
   const run = async ({ node }: Device) => {
-    const app = await world.until(node.run('notes', withGossip({}, { marks, hear: whos, tell: whos })));
+    const app = await world.until(node.run('notes', withGossip(writer, { marks, hear: whos, tell: whos })));
     const heard: unknown[] = [];
     app.received$.subscribe(({ data }) => heard.push(data));
     return { app, heard };
@@ -19,7 +21,7 @@ test.each(['pals', 'anybody'] as const)('under %s, a removed device is neither h
   const apps = [await run(laptop), await run(bob), await run(phone)];
   const round = async (n: number): Promise<unknown[][]> => {
     await world.settle();
-    for (const [i, { app }] of apps.entries()) await world.until(app.publish('note', `${'LBP'[i]}${n}`));
+    for (const [i, { app }] of apps.entries()) await world.until(app.poke('write', `${'LBP'[i]}${n}`));
     await world.settle();
     return apps.map(({ heard }) => heard.splice(0).sort());
   };
@@ -84,12 +86,12 @@ describe('a friend who hears of a removal only through a group', () => {
       const heard: unknown[] = [];
       const apps = [];
       for (const device of [await bob.start({}, false), await phone.start({}, false)]) {
-        const app = await world.until(device.node.run('notes', withGossip({}, { marks, hear: whos, tell: whos })));
+        const app = await world.until(device.node.run('notes', withGossip(writer, { marks, hear: whos, tell: whos })));
         app.received$.subscribe(({ data }) => heard.push(data));
         apps.push(app);
       }
       await world.settle();
-      for (const app of apps) await world.until(app.publish('note', 'secret'));
+      for (const app of apps) await world.until(app.poke('write', 'secret'));
       await world.settle();
       expect(heard).toEqual([]);
     },

@@ -1,0 +1,33 @@
+/**
+ * Lets a removed device learn of its removal, which no device of its user may be left to tell it. Each friend who has
+ * dropped it gives it the statements of its user's list.
+ */
+import type { AgentEvent } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { PalsHandle } from '../../pals/pals-handle.ts';
+import type { KnownDevices } from './signed-device-lists.ts';
+
+/** The number of the latest gesture of each mutual friend. */
+export type Gestures = Readonly<Record<string, number | undefined>>;
+
+export const DEVICE_REMOVED: AgentEvent = {
+  name: 'device-removed',
+  reason: 'This device was removed from your devices, so your friends no longer hear it. Link it again.',
+};
+
+/** For each removed device that was a friend here. */
+export function removalNotices(pals: PalsHandle, lists: Iterable<KnownDevices>): ReadonlyMap<PeerId, Uint8Array> {
+  const isDue = (device: PeerId): boolean =>
+    PalsHandle.recordOf(pals, device).mine?.kind === 'bye' && !pals.blocked().includes(device);
+  return new Map(
+    [...lists].flatMap(({ removed, statements }) =>
+      removed.filter(isDue).map((device) => [device, encodePayload(statements, Infinity)] as const),
+    ),
+  );
+}
+
+export function gesturesOf(pals: PalsHandle, ownDevices: readonly PeerId[]): Gestures {
+  const friends = pals.mutuals().filter((peer) => !ownDevices.includes(peer));
+  return Object.fromEntries(friends.map((peer) => [peer, PalsHandle.recordOf(pals, peer).theirs?.seq]));
+}
