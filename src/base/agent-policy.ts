@@ -26,6 +26,11 @@ export interface Trust {
   unblocked?(peer?: PeerId): number | undefined;
   /** @internal Whether this peer has added another of the user's devices, and has not told this one otherwise. */
   hasAddedUser?(peer: PeerId): boolean;
+  /**
+   * @internal Whether a peer for whom something waits is a former friend who knows only the user's earlier devices.
+   * Under `anybody` in the app's config it may be a stranger, and so is not.
+   */
+  isUnaware?(peer: PeerId, config: unknown): boolean;
   /** @internal Whether the peer is blocked with `forget`. */
   isForgotten?(peer: PeerId): boolean;
   /** Whether the peer has the label. The user's own devices have every label. */

@@ -61,6 +61,13 @@ export class GestureSync {
     return unheard.length > 0 && this.#port.isListFull() ? unheard : [];
   }
 
+  /** Whether this is a later device of the user, and the peer is no friend, and has never answered it. */
+  isUnaware(pal: PeerId): boolean {
+    if (this.#port.isFirst) return false;
+    const { lists, theirs } = PalsHandle.recordOf(this.#port.pals, pal);
+    return lists === null && theirs === null;
+  }
+
   hasAddedUser(pal: PeerId): boolean {
     const isKnown = this.#port.ownDevices().includes(pal) || this.#shared(pal)?.kind === 'hey';
     return isKnown && this.#received(pal)?.kind !== 'bye';

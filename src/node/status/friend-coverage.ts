@@ -35,7 +35,8 @@ export class FriendCoverage {
     const { gestures, backups } = this.#devices;
     const leftOut = this.#leftOutBy(app);
     const doubtful = backups?.restore() === undefined ? gestures?.unconvinced : gestures?.unheard;
-    const unanswered = [...leftOut, ...(doubtful ?? [])];
+    const unaware = gestures && this.#port.host.agent(app)?.rumors?.progress.unaware;
+    const unanswered = [...leftOut, ...(doubtful ?? []), ...(unaware ?? [])];
     const unansweredBy = [...new Set(unanswered.map((device) => this.#devices.personOf(device) ?? device))];
     const reachesNobody =
       leftOut.length > 0 && leftOut.length >= [...this.#targets].filter((pal) => !this.#devices.isOurs(pal)).length;

@@ -104,7 +104,7 @@ test('a full queue gives up the pokes that have left, and then refuses the new o
     return table.add([...poke.deliveries][0]!).map((surplus) => surplus.poke.key);
   };
   expect([add('a', true), add('b', false), add('c', false), add('d', false)]).toEqual([[], [], ['a'], ['d']]);
-  expect(table.unconfirmed).toBe(2);
+  expect(table.countUnconfirmed([])).toBe(2);
 });
 
 test('the app is told of a poke that finds the queue of its peer full', async () => {

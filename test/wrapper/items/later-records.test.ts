@@ -119,6 +119,21 @@ test('a `tell` that only the backup has brings nobody a later item, and the app 
   expect(eventsOf(next, 'unrecovered')).toMatchObject([{ value: 'stale' }, { value: 'trust', detail: [bob.node.id] }]);
 });
 
+test('a former friend who never knew the new phone is named, and keeps nothing unconfirmed', async () => {
+  const { town, ann, mum, bob, backUp, lose, restore } = await withRelay();
+  await ann.post('hers');
+  await bob.post('his');
+  await lose(bob);
+  await town.until(ann.node.pals.part(bob.node.id));
+  const backup = await backUp(ann);
+  await lose(ann);
+  const next = await restore(ann, backup);
+  await next.app.withdraw('offer', 'hers');
+  await next.app.reply(next.item('his').address, 'answer', 'Friday?');
+  await town.pass(20_000);
+  expect([mum.shown, next.app.status]).toMatchObject([['his'], { unconfirmed: 0, unansweredBy: [bob.node.id] }]);
+});
+
 test('a withdrawal that comes before its key takes effect with the records', async () => {
   const { town, ann, bob, backUp, lose, restore } = await withRelay();
   const backup = await backUp(ann);
@@ -224,6 +239,9 @@ test.each([true, false])(
     await hers.post('a');
     await town.pass(20_000);
     expect([his.shown, hers.app.status.unansweredBy]).toEqual(hasMet ? [['a'], undefined] : [[], [bob.node.id]]);
+    await hers.app.withdraw('offer', 'a');
+    await town.pass(20_000);
+    expect(hers.app.status.unconfirmed).toBe(0);
   },
 );
 
