@@ -76,6 +76,11 @@ export interface DeviceRemoval extends ReadonlyArray<StillThere> {
    * afterwards, whose members have to remove it.
    */
   readonly mayBeInNewerGroups: boolean;
+  /**
+   * Your current items. The device may have their signing keys, and so can still edit and withdraw them wherever it is
+   * still heard. If it was stolen, withdraw each, and publish it again.
+   */
+  readonly items: readonly { readonly app: string; readonly mark: string; readonly key: string | number }[];
 }
 
 /** A {@link DeviceRemoval} in a form that survives JSON. */

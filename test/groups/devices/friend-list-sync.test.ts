@@ -53,6 +53,24 @@ test.each([
   expect([labelsAt(laptop), labelsAt(phone)]).toEqual([left, left]);
 });
 
+test('a label that another device overwrites is reported, and one that it removes is not', async () => {
+  const { world, laptop, phone, bob } = await family();
+  const lost: string[] = [];
+  const follow = ({ node }: Device) =>
+    node.events$.subscribe((one) => one.type === 'label-lost' && lost.push(one.label));
+  await world.until(laptop.node.pals.meet(bob.id, ['work']));
+  await world.until(laptop.node.pals.part(bob.id, ['family']));
+  await world.settle();
+  await laptop.stop();
+  follow(await phone.start());
+  await world.until(phone.node.pals.meet(bob.id, ['choir']));
+  await world.settle();
+  follow(await laptop.start({}, false));
+  await world.settle();
+  expect([...phone.node.pals.lists(), ...lost].sort()).toEqual(['choir', 'work']);
+  expect(lost).toHaveLength(1);
+});
+
 test('a friend stays one on the new device after losing the one that it inherited from', async () => {
   const { world, laptop, phone, bob } = await family();
   const tablet = await bob.link();

@@ -132,6 +132,7 @@ test('a former friend who never knew the new phone is named, and keeps nothing u
   await next.app.reply(next.item('his').address, 'answer', 'Friday?');
   await town.pass(20_000);
   expect([mum.shown, next.app.status]).toMatchObject([['his'], { unconfirmed: 0, unansweredBy: [bob.node.id] }]);
+  expect(eventsOf(next, 'unrecovered')).toMatchObject([{ value: 'former-friend', detail: [next.item('his').address] }]);
 });
 
 test('a withdrawal that comes before its key takes effect with the records', async () => {

@@ -1,7 +1,7 @@
 /** The excuses for what must not happen, such as a repeat. Like those for duties, each quotes the manual. */
 import { DAY, ITEM_LIFE_MS } from '../history.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
-import { lists, type Phone } from './phone.ts';
+import type { Phone } from './phone.ts';
 import { isOneOf, wasSwept, type Cause } from './reports.ts';
 
 interface Lapse extends Violation {
@@ -286,26 +286,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     promises: ['closes'],
     applies: (_, { phone: { screen, policy } }) =>
       (screen.status.unanswered ?? 0) >= Math.max(1, new Set(policy.friends.map(({ person }) => person)).size),
-  },
-  'ending-unanswered': {
-    manual: 'On a new device, a withdrawal or an edit stays in `unconfirmed` until its item expires',
-    promises: ['confirmed', 'closes'],
-    applies(ledger, { phone }) {
-      const { bornAt, person, policy, screen } = phone;
-      const { unconfirmed, unanswered } = screen.status;
-      const hasFormerFriend = ledger.choices.some(
-        ({ by, list, whom }) => by.person === person && list === 'friends' && !lists(policy, 'friends', whom),
-      );
-      const ended = ledger.messages.filter((one) => one.kind === 'item' && ledger.successors(one).length > 0);
-      const waiting = screen.replies.filter(({ state }) => state === 'waiting');
-      const isForFormerFriend = ({ message: { about } }: (typeof waiting)[number]): boolean =>
-        about !== undefined && !lists(policy, 'friends', about.by.person) && hasFormerFriend;
-      const stuck = waiting.filter(isForFormerFriend).length;
-      // A direct reply that a friend has can wait without counting.
-      const areEndings =
-        unconfirmed > 0 && unconfirmed <= ended.length + stuck && (ledger.settings.direct ?? stuck === waiting.length);
-      return bornAt > ledger.beganAt && areEndings && (hasFormerFriend || unanswered !== undefined);
-    },
   },
   'introduces-again': {
     manual: 'your device repeats a small introduction at the relay, with pauses that grow from an hour to 30 days',
