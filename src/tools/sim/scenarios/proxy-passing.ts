@@ -5,6 +5,7 @@
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom, type Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
+import { EPOCH_MIN_MS, EPOCH_SPREAD_MS } from '../../../wrapper/core/proxy-selector.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { flood, graphOf } from '../graph-stats.ts';
 import {
@@ -51,9 +52,12 @@ export interface PassFigures {
   readonly predecessorIsOrigin: number;
   /**
    * Share of the authors that the colluding nodes (spies) identify from a series of rumors known to have the same
-   * author. The option `linked` sets the length of the series. The spies rule out each other as authors.
+   * author. The option `linked` sets the length of the series. Its rumors are twelve minutes apart, so that under
+   * `'stem'` each falls into another epoch. The spies rule out each other as authors.
    */
   readonly identifiedAfter: number;
+  /** The same for a series whose rumors are a second apart. Under `'stem'`, they usually share one route. */
+  readonly identifiedAfterBurst: number;
   /** Share of an author's direct peers, pals or overlay neighbours, that get the author's rumor. */
   readonly ownPalsShareReached: number;
   /** With black holes (proxies that drop rumors): share of the rumors that are never flooded. */
@@ -81,9 +85,11 @@ export interface PassFigures {
  * BENCHMARKS.md).
  */
 const DEFAULT_HOPS = 10;
-/** The interval between two rumors. `LINKED_APART_MS` applies to linked ones. */
+/** The interval between two rumors that nothing links. */
 const APART_MS = 10_000;
-const LINKED_APART_MS = 1_000;
+/** Longer than any epoch, so that each linked rumor takes a route of its own, as a pseudonym's posts do. */
+const LINKED_APART_MS = EPOCH_MIN_MS + 2 * EPOCH_SPREAD_MS;
+const BURST_APART_MS = 1_000;
 /** The time for a batch to finish spreading: twice the longest embargo. */
 const SETTLE_MS = 240_000;
 /** Rumors per batch. The network frees them after each batch. */
@@ -110,6 +116,7 @@ type Spied = Pick<
   | 'timingPrecision'
   | 'predecessorIsOrigin'
   | 'identifiedAfter'
+  | 'identifiedAfterBurst'
   | 'ownPalsShareReached'
 >;
 
@@ -130,14 +137,15 @@ function withSpies(options: ScenarioOptions, people: Topology, random: Random, t
   const sharper = qualityOf(rumors, others.length, (rumor) => honestSuspects(rumor, adversary), guesses);
   const timing = qualityOf(rumors, others.length, firstSuspect, guesses);
   const origins = sample(others, Math.min(LINKED_ORIGINS, others.length), random.fork('linked'));
-  const found = origins.filter(
-    (origin) =>
-      mostSuspected(
-        [...publishAll(network, Array<NodeIndex>(options.linked).fill(origin), LINKED_APART_MS, options.progress)],
-        adversary,
-        guesses,
-      ) === origin,
-  );
+  const identifiedShare = (apartMs: number): number => {
+    const found = origins.filter((origin) => {
+      const series = publishAll(network, Array<NodeIndex>(options.linked).fill(origin), apartMs, options.progress);
+      return mostSuspected([...series], adversary, guesses) === origin;
+    });
+    return found.length / origins.length;
+  };
+  const identifiedAfterBurst = identifiedShare(BURST_APART_MS);
+  const identifiedAfter = identifiedShare(LINKED_APART_MS);
   trace.addHash(network.trace);
   return {
     recall,
@@ -147,7 +155,8 @@ function withSpies(options: ScenarioOptions, people: Topology, random: Random, t
     timingRecall: timing.recall,
     timingPrecision: timing.precision,
     predecessorIsOrigin: predecessorIsOrigin(rumors, spies),
-    identifiedAfter: found.length / origins.length,
+    identifiedAfter,
+    identifiedAfterBurst,
     ownPalsShareReached: pals === 0 ? 1 : reached / pals,
   };
 }

@@ -96,7 +96,9 @@ describe(`pass, seed ${SEED}`, () => {
     expect(result.recall).toBeLessThanOrEqual(0.25);
     expect(result.precision).toBeLessThanOrEqual(result.recall);
     expect(result.sharperRecall).toBeLessThanOrEqual(0.25);
-    expect(result.identifiedAfter).toBeLessThanOrEqual(0.26);
+    expect(result.identifiedAfterBurst).toBeLessThanOrEqual(0.26);
+    // Each epoch has new routes, so a series that spans epochs gives more authors away.
+    expect(result.identifiedAfter).toBeGreaterThan(result.identifiedAfterBurst + 0.1);
     expect(result.predecessorIsOrigin).toBeLessThanOrEqual(0.55);
     expect(result.timingRecall).toBeLessThanOrEqual(0.22);
   });
