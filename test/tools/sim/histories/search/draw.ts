@@ -5,7 +5,7 @@
 import { seededRandom } from '../../../../../src/base/random.ts';
 import type { Choice, History, Outline, Person, Step } from './history.ts';
 import { BOUNDS, RARE_BOUNDS, type Bound } from './tables/bounds.ts';
-import { canMeet } from './tables/features.ts';
+import { canMeet, UNUSUAL } from './tables/features.ts';
 import { MANNERS } from './tables/manners.ts';
 import { LAST_SETTINGS, SETTINGS } from './tables/settings.ts';
 import { STEPS, type StepName } from './tables/steps.ts';
@@ -24,8 +24,12 @@ const CASTS: readonly (readonly Person[])[] = [
 /** Two rare rows would hardly ever meet, so some seeds are crowded: each row has at least this chance there. */
 const CROWDED = { every: 8, settingPercent: 35, mannerPercent: 55, boundPercent: 30, faultPercent: 45 };
 
-/** @param without rows that are left out, which changes what the seed draws */
-export function draw(seed: number, without: readonly string[] = []): History {
+/** Small bounds end many duties early by an excuse, so a third of the seeds have none, and no rare fault. */
+export const isPlain = (seed: number): boolean => seed % 3 === 0;
+
+/** @param leftOut rows that are not drawn, which changes what the seed draws */
+export function draw(seed: number, leftOut: readonly string[] = []): History {
+  const without = isPlain(seed) ? [...leftOut, ...UNUSUAL] : leftOut;
   const random = seededRandom(`search ${seed}`);
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
   const several = <T>(length: number, all: readonly T[]): T[] => Array.from({ length }, () => pick(all));
@@ -77,7 +81,7 @@ export function draw(seed: number, without: readonly string[] = []): History {
   return withRows({ seed, settings, steps }, rows, fits);
 }
 
-const isCrowded = (seed: number): boolean => seed % CROWDED.every === 0;
+const isCrowded = (seed: number): boolean => seed % CROWDED.every === 0 && !isPlain(seed);
 const turnOf = (load: readonly Outline[]): number => Math.max(0, ...load.map((step) => STEPS[step.do].turn ?? 0));
 
 /** Each of these rows has a random stream of its own, so a further one changes no other choice of a seed. */
@@ -90,7 +94,8 @@ function withRows(history: History, rows: Readonly<Record<string, Row>>, fits: (
     const { percent = 0, values, requires, load = [], sureLoad = load } = row;
     const random = seededRandom(`search ${seed} ${name}`);
     const chance = isCrowded(seed) ? (row.crowdedPercent ?? Math.max(percent, CROWDED.boundPercent)) : percent;
-    if (random.below(100) >= chance || !fits(name) || (requires && !(requires in settings))) continue;
+    const isExcluded = row.excludes?.some((other) => other in settings) === true;
+    if (random.below(100) >= chance || !fits(name) || isExcluded || (requires && !(requires in settings))) continue;
     settings[name] = values[random.below(values.length)];
     if (isCrowded(seed)) sureLoads.set(sureLoad, row.turn ?? turnOf(sureLoad));
     else if (!blocks.includes(load)) blocks.splice(random.below(blocks.length + 1), 0, load);

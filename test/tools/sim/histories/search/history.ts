@@ -10,6 +10,8 @@ export const HOUR = 60 * MINUTE;
 export const DAY = 24 * HOUR;
 export const ITEM_LIFE_MS = 60 * DAY;
 
+export const itemLifeOf = ({ itemHours }: Settings): number => (itemHours ? itemHours * HOUR : ITEM_LIFE_MS);
+
 export type Person = 'Ann' | 'Bob' | 'Cat' | 'Dan';
 
 export interface Step extends Args, Manners {
@@ -33,6 +35,8 @@ export interface Feature {
   readonly excludes?: readonly string[];
   /** The setting without which it is not drawn. */
   readonly requires?: string;
+  /** Few users ever meet it, so plain seeds leave it out. */
+  readonly isRare?: true;
 }
 
 /** One of the values of some rows of a table. */

@@ -2,14 +2,15 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { DEFAULT_NODE_LIMITS } from '../../../../../src/base/limits.ts';
-import { draw } from './draw.ts';
+import { draw, isPlain } from './draw.ts';
 import { parsed, printed, type History } from './history.ts';
+import { isSilentLoss } from './model/excuse-classes.ts';
 import { EXCUSES } from './model/excuses.ts';
 import { LAPSE_EXCUSES } from './model/lapses.ts';
 import type { Outcome } from './run.ts';
 import { shrink } from './shrink.ts';
 import { BOUNDS } from './tables/bounds.ts';
-import { FEATURES } from './tables/features.ts';
+import { FEATURES, UNUSUAL } from './tables/features.ts';
 import { GOSSIP_PATH, UNDRAWN_BOUNDS } from './tables/undrawn-bounds.ts';
 
 const DOCS = new URL('../../../../../docs/', import.meta.url);
@@ -26,8 +27,22 @@ test('the manual has the sentence that each excuse quotes', () => {
   expect(quotes.filter((quote) => ![...MANUAL, ...API_REFERENCE].some((page) => page.includes(quote)))).toEqual([]);
 });
 
+test('a limit or a fault requires its report, or quotes a row of the silent losses', () => {
+  const issues = readFileSync(new URL('known-issues.md', DOCS), 'utf8');
+  const rows = /^## Silent losses.*?(?=^## )/ms.exec(issues)?.[0] ?? '';
+  const silent = Object.entries({ ...EXCUSES, ...LAPSE_EXCUSES }).filter(([, excuse]) => isSilentLoss(excuse));
+  expect(silent.filter(([, { manual }]) => !rows.includes(manual)).map(([name]) => name)).toEqual([]);
+});
+
+test('a third of the seeds have neither a small bound nor a rare fault', () => {
+  const isUsual = (history: History): boolean =>
+    UNUSUAL.every((name) => !new RegExp(`\\b${name}\\b`).test(printed(history)));
+  const seeds = Array.from({ length: 90 }, (_, seed) => seed).filter(isPlain);
+  expect(seeds.filter((seed) => isUsual(draw(seed)))).toHaveLength(30);
+});
+
 test('the generator draws every row of every table', () => {
-  const drawn = Array.from({ length: 200 }, (_, seed) => draw(seed)).flatMap(({ settings, steps }) => [
+  const drawn = Array.from({ length: 300 }, (_, seed) => draw(seed)).flatMap(({ settings, steps }) => [
     ...Object.keys(settings),
     ...steps.flatMap((step) => [step.do, ...Object.keys(step)]),
   ]);

@@ -7,6 +7,7 @@ import { BOUNDS } from './tables/bounds.ts';
 import { begin } from './world/beginning.ts';
 import { end } from './world/ending.ts';
 import { PROBES, resetBounds } from './world/probes.ts';
+import { writeOnRemovedPhone } from './world/removed-phone.ts';
 import { take } from './world/visit.ts';
 import { World } from './world/world.ts';
 
@@ -44,6 +45,7 @@ export async function run(history: History, isLogged: boolean = false): Promise<
         if (!ledger.excused.has(text)) duties[result] = (duties[result] ?? 0) + 1;
       }
     checkArrivals(ledger);
+    if (ledger.violation === undefined && history.settings.lostReturns) await writeOnRemovedPhone(world);
   } catch (error) {
     ledger.broke('call-works', `${(error as Error).stack}`);
   }

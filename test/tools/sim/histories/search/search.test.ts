@@ -28,8 +28,8 @@ async function expectToHold(history: History): Promise<Result> {
 const summary = new Summary();
 test.each(SEEDS)('history %i keeps every promise', async (seed) => summary.add(await expectToHold(draw(seed))));
 
-test('those histories excuse at most 15 % of their duties while nobody is told', () => {
-  expect(summary.silentShare).toBeLessThanOrEqual(0.15);
+test('in the plain ones of those histories, no fault leaves a duty unmet while nobody is told', () => {
+  expect(summary.silentFaults.plain).toBe(0);
 });
 
 test.each(Object.entries(PAST_FAULTS))('%s', async (_, history) => {

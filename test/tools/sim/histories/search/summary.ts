@@ -1,4 +1,5 @@
 /** What a run has covered: the bounds that it reached, the pairs of features that met, and its excuses. */
+import { isPlain } from './draw.ts';
 import { EXCUSES } from './model/excuses.ts';
 import { LAPSE_EXCUSES } from './model/lapses.ts';
 import { BOUNDS } from './tables/bounds.ts';
@@ -7,12 +8,16 @@ import type { Result } from './worker.ts';
 
 const MAX_NAMED_PAIRS = 40;
 const MAX_NAMED_SEEDS = 10;
+const ROWS = Object.entries({ ...EXCUSES, ...LAPSE_EXCUSES });
+const SILENT_FAULTS = ROWS.flatMap(([name, row]) => (row.class === 'fault' && !row.isTold ? name : []));
 
 const pairsOf = (names: readonly string[]): readonly string[] =>
   names.flatMap((a) => names.flatMap((b) => (a < b && canMeet(a, b) ? `${a}+${b}` : [])));
 
 export class Summary {
   readonly failed: number[] = [];
+  /** The duties that a fault has left unmet while nobody was told, by the kind of seed. */
+  readonly silentFaults = { plain: 0, other: 0 };
   /** Of seeds for a feature or a pair, and of duties for a verdict. */
   readonly #counts = new Map<string, number>();
   /** By code, the seed of each device that has printed a loss of lines which all arrived. */
@@ -30,16 +35,12 @@ export class Summary {
     for (const [name, count] of Object.entries(duties)) {
       this.#counts.set(name, this.count(name) + count);
       this.#duties += count;
+      if (SILENT_FAULTS.includes(name)) this.silentFaults[isPlain(history.seed) ? 'plain' : 'other'] += count;
     }
   }
 
   count(name: string): number {
     return this.#counts.get(name) ?? 0;
-  }
-
-  /** The share of the duties that were excused while nobody was told. */
-  get silentShare(): number {
-    return excuses(false).reduce((sum, name) => sum + this.count(name), 0) / Math.max(1, this.#duties);
   }
 
   toString(): string {
@@ -56,7 +57,8 @@ export class Summary {
       `Seeds with a line for some friends alone: ${this.count('addressedLine')}`,
       `Duties: ${this.#duties}, ${counted(['kept', 'broken'])}`,
       `Excused, and somebody was told: ${counted(excuses(true))}`,
-      `Excused, and nobody was told (${(100 * this.silentShare).toFixed(1)} %): ${counted(excuses(false))}`,
+      `Excused, and nobody was told: ${counted(excuses(false))}`,
+      `Of those, faults: ${this.silentFaults.plain} in plain seeds, and ${this.silentFaults.other} in the others`,
       `Devices that printed a loss of lines which all arrived: ${alarms.join(', ') || 'none'}`,
       `${this.failed.length} of ${this.#seeds} histories fail, with ${Math.round(this.#cpuMs / this.#seeds)} ms of CPU each.`,
     ].join('\n');
@@ -64,6 +66,5 @@ export class Summary {
 }
 
 function excuses(areTold: boolean): readonly string[] {
-  const rows = Object.entries({ ...EXCUSES, ...LAPSE_EXCUSES });
-  return rows.flatMap(([name, { isTold = false }]) => (isTold === areTold ? name : []));
+  return ROWS.flatMap(([name, { isTold = false }]) => (isTold === areTold ? name : []));
 }

@@ -3,6 +3,10 @@ import type { Person } from '../history.ts';
 import type { Duty, Gap } from './gaps.ts';
 import { itemOf, type Choice, type Ledger, type Message } from './ledger.ts';
 import { lists, type Phone } from './phone.ts';
+import type { Way } from './reach.ts';
+
+/** From about this size on, an outbox stores a signed line apart from its envelope. */
+export const MIN_APART_BYTES = 900;
 
 export const lastUnlabelling = ({ choices }: Ledger, { person }: Phone): Choice | undefined =>
   choices.findLast(({ by, list, isOn }) => by.person === person && list === 'family' && !isOn);
@@ -72,4 +76,23 @@ export function isLaterThanBackup(
   const isReissued = ledger.choices.some((one) => isBetween(one) && one.list === 'family' && !one.isOn);
   if (promise === 'arrives' && message.isForFamily && message.by.person === person && isReissued) return true;
   return ledger.messages.some((one) => isBetween(one) && itemOf(one).key === since.key);
+}
+
+/** The devices on a line's way that were lost while it was under way. */
+export function lostCarriers(duty: Duty, phones: readonly Phone[]): readonly Phone[] {
+  const { kind, tick } = duty.message;
+  return phones.filter((phone) => kind === 'line' && phone.isLost && phone.lostAt > tick && mayCarry(duty, phone));
+}
+
+/** Whether a relay had the line from or for a lost device that its user has removed. Then somebody gets `missed`. */
+export function leavesTrace({ ledger, message }: Duty, way: Way, lost: Phone): boolean {
+  const { pass, longOpen } = ledger.settings;
+  if (pass !== undefined || longOpen === true || lost.removedAt === undefined) return false;
+  const hasUploaded = (phone: Phone): boolean =>
+    phone.syncs.some((at) => at > Math.max(message.holders.get(phone) ?? Infinity, ledger.relayChangedAt));
+  // The count leaves out the messages that an outbox stores apart.
+  if ((message.bytes ?? 0) >= MIN_APART_BYTES) return false;
+  if (message.holders.has(lost)) return hasUploaded(lost);
+  const sender = way[way.indexOf(lost.person) - 1];
+  return sender !== undefined && ledger.phonesOf(sender).some((phone) => !phone.isLost && hasUploaded(phone));
 }

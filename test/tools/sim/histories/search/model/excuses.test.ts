@@ -186,7 +186,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'held-spoilt': countsOneItem('held-spoilt'),
   *'unknown-to-accept'({ ann, bob, cat, write, deliver, tell, lacks }) {
     const unknown = deliver(write(ann, 'line', { mark: 'extra-line' }), bob);
-    tell(bob, 'unknown-mark');
+    tell(bob, 'dropped', { code: 'not-forwarded' });
     yield* [lacks(cat, unknown), lacks(cat, write(bob, 'line', { mark: 'extra-line' }))];
   },
   *'loss-counted'({ ann, bob, cat, dan, write, deliver, tell, lacks }) {
@@ -235,8 +235,9 @@ const CASES: Readonly<Record<string, Case>> = {
     add(cat, ann);
     yield lapse('rests', ann);
   },
-  *'secret-forgotten'({ ledger, ann, bob, add, write, restore, lapse }) {
+  *'secret-forgotten'({ ledger, ann, bob, add, write, restore, tell, lapse }) {
     const sender = restore(ann);
+    tell(bob, 'evicted', { code: 'stranger-secrets' });
     add(bob, sender);
     yield lapse('closing', bob, { sender, message: write(sender, 'line') });
     for (const { syncs } of [bob, sender, bob]) syncs.push(ledger.tick());

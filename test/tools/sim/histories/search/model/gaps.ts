@@ -25,7 +25,8 @@ const pairs = (senders: readonly Phone[], receivers: readonly Phone[]): readonly
   senders.flatMap((from) => receivers.flatMap((to) => (from === to ? [] : { from, to })));
 
 /** The model sees who has a line, an item or a call, but not who forwards a reply or an ending. */
-export const isFlood = ({ promise, message }: Duty): boolean => promise === 'arrives' && message.kind !== 'reply';
+export const isFlood = ({ promise, message }: Pick<Duty, 'promise' | 'message'>): boolean =>
+  promise === 'arrives' && message.kind !== 'reply';
 
 export function gapsOn(duty: Duty, way: Way): readonly Gap[] {
   const { ledger, message, since, reader } = duty;

@@ -1,5 +1,7 @@
 /** The excuses for what must not happen, such as a repeat. Like those for duties, each quotes the manual. */
 import { DAY, ITEM_LIFE_MS } from '../history.ts';
+import { MIN_APART_BYTES } from './circumstances.ts';
+import type { Classified } from './excuse-classes.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
 import type { Phone } from './phone.ts';
 import { isOneOf, wasSwept, type Cause } from './reports.ts';
@@ -20,16 +22,11 @@ interface Lapse extends Violation {
   readonly isCounted?: boolean;
 }
 
-interface LapseExcuse {
-  readonly manual: string;
-  /** It requires an event that has told the user. */
-  readonly isTold?: true;
+interface LapseExcuse extends Classified {
   readonly promises: readonly PromiseName[];
   applies(ledger: Ledger, lapse: Lapse): boolean;
 }
 
-/** From about this size on, an outbox stores a signed line apart from its envelope. */
-const MIN_APART_BYTES = 900;
 const BODY_LIFE_MS = 30 * DAY;
 const MAILBOX_STEMS = 48;
 const SEEN_RETENTION_MS = 14 * DAY;
@@ -46,6 +43,10 @@ const hasWarned = ({ reports, startedAt }: Phone, cause: Cause): boolean =>
 
 const trusts = ({ policy }: Phone, other: Phone): boolean =>
   policy.friends.includes(other) && !policy.blocked.includes(other);
+
+/** Its status names the friends who do not know it, or it has no friend. */
+const isToldOfIsolation = ({ screen, policy, person }: Phone): boolean =>
+  screen.status.unanswered !== undefined || policy.friends.every((one) => one.person === person);
 
 /** Whether a device has visited with a friend on its list, then the friend, and then the device, before this tick. */
 function haveTakenTurns(phone: Phone, friend: Phone, before: number): boolean {
@@ -70,7 +71,19 @@ function mayHoldUp(ledger: Ledger, message: Message, sender: Phone, reader: Phon
 }
 
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
+  'forwarded-late': {
+    class: 'inherent',
+    manual: 'A friend forwards a message that came without hops left only once a shorter way brings it again',
+    promises: ['order'],
+    applies: (_, { message, sender }) =>
+      message !== undefined &&
+      sender !== undefined &&
+      sender.handled.has(message) &&
+      sender.handled.get(message)?.person !== message.by.person &&
+      sender.policies(message.tick).some(({ friends }) => friends.includes(message.by)),
+  },
   'own-from-quarantine': {
+    class: 'fault',
     manual: 'and a later update adds it again. Your handler then gets your own message.',
     promises: ['once'],
     applies: ({ settings }, { phone, message }) =>
@@ -80,23 +93,27 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       !phone.handled.has(message),
   },
   'id-evicted': {
+    class: 'inherent',
     manual: 'A message whose id was evicted may be delivered again.',
     promises: ['once'],
     applies: (_, { phone, message }) => phone.seenFullAt > (message?.tick ?? Infinity),
   },
   'id-expired': {
+    class: 'inherent',
     manual: 'An id is older than `limits.seenRetentionMs`',
     promises: ['once'],
     applies: ({ settings, port }, { message }) =>
       settings.noOutbox === true && message !== undefined && port.nowMs() - message.atMs > SEEN_RETENTION_MS,
   },
   'own-after-embargo': {
+    class: 'inherent',
     manual: 'So after a restart, an app may receive its own message as if it came from a peer.',
     promises: ['once'],
     applies: ({ settings: { pass, noOutbox } }, lapse) =>
       (pass === 'stem-now' || (pass === 'stem' && noOutbox === true)) && isEcho(lapse),
   },
   'forgotten-by-copy': {
+    class: 'inherent',
     manual: 'A device that returns to an earlier copy of its directory loses the later messages',
     promises: ['once', 'order', 'choice-holds'],
     applies({ beganAt }, { promise, phone, message, sender, choice }) {
@@ -106,17 +123,20 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     },
   },
   'echo-evicted': {
+    class: 'limit',
     manual: 'A late echo can be published.',
     isTold: true,
     promises: ['no-echo'],
     applies: (ledger, lapse) => isEchoLate(ledger, lapse) && hasWarned(lapse.phone, 'echoes'),
   },
   'echo-forgotten': {
-    manual: 'A late echo can be published.',
+    class: 'limit',
+    manual: 'A target that hands a delivery back after a restart, or after 16,384 newer ones, publishes it again.',
     promises: ['no-echo'],
     applies: isEchoLate,
   },
   'unread-too-long': {
+    class: 'limit',
     manual: 'Beyond a limit the oldest go, with the event `Missed`.',
     isTold: true,
     promises: ['arrives'],
@@ -124,6 +144,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       isCounted && (settings.maxUnread ?? settings.maxUnreadBytes) !== undefined,
   },
   'not-recent': {
+    class: 'inherent',
     manual: 'from the last ten minutes and within limits',
     promises: ['arrives'],
     applies({ messages, settings: { MAX_RECENT = Infinity, MAX_RECENT_BYTES = Infinity } }, { message, isNewcomer }) {
@@ -133,22 +154,26 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     },
   },
   'passed-out-of-order': {
+    class: 'choice',
     manual: 'No order is promised between messages that different friends forward to you, or under `pass`.',
     promises: ['order'],
     applies: ({ settings }) => settings.pass !== undefined,
   },
   'waits-for-proxy': {
+    class: 'choice',
     manual: 'Delivery then takes hours or days, and the author must visit again.',
     promises: ['closing'],
     applies: ({ settings }, { message, sender }) => settings.pass !== undefined && message?.by === sender,
   },
   'body-lost': {
-    manual: 'A reader asks for an absent body with `again`, and reports `missed` after 30 days.',
+    class: 'limit',
+    manual: "A relay can lack the content of a large message although the sender's status has allowed closing",
     promises: ['closing'],
     applies: (ledger, { message }) => message !== undefined && mayLackBody(ledger, message),
   },
   'behind-lost-body': {
-    manual: 'listed in the outbox, but the relay lacks its content',
+    class: 'limit',
+    manual: "A relay can lack the content of a large message although the sender's status has allowed closing",
     promises: ['closing'],
     applies: (ledger, { phone, message }) =>
       message?.kind === 'line' &&
@@ -156,20 +181,27 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       ledger.messages.slice(0, message.number).some((one) => mayHoldUp(ledger, one, message.by, phone)),
   },
   'secret-forgotten': {
+    class: 'limit',
     manual: 'One who becomes a friend is asked for the secret again.',
+    isTold: true,
     promises: ['closing'],
     applies: ({ settings, beganAt }, { phone, message, sender }) =>
       settings.MAX_STRANGERS !== undefined &&
+      phone.reports.some((one) => isOneOf(one, ['stranger-secrets'])) &&
       sender !== undefined &&
       sender.bornAt > beganAt &&
       !haveTakenTurns(phone, sender, message?.tick ?? Infinity),
   },
   'follows-too-many': {
+    class: 'fault',
+    isTold: true,
     manual: 'A device that follows 2,048 outboxes reads a further one only at its next connection',
     promises: ['closes'],
     applies: (_, { phone }) => phone.screen.status.unconfirmed === 0 && hasWarned(phone, 'outboxes'),
   },
   'answer-too-late': {
+    class: 'fault',
+    isTold: true,
     manual: 'After a withdrawal, `reply` can refuse to answer a reply that is still listed',
     promises: ['call-works'],
     applies(ledger, { message }) {
@@ -182,11 +214,14 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     },
   },
   'introduces-in-vain': {
+    class: 'fault',
+    isTold: true,
     manual: 'and for a friend whom `status.unansweredBy` names',
     promises: ['rests'],
     applies: (_, { phone }) => phone.screen.status.unanswered !== undefined,
   },
   'choice-on-lost-device': {
+    class: 'inherent',
     manual: 'A change that had not reached the relay is lost with its device.',
     promises: ['choice-holds'],
     applies(ledger, { choice }) {
@@ -202,6 +237,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     },
   },
   'choice-about-lost-device': {
+    class: 'inherent',
     manual: 'A block covers only the devices that your node knows of.',
     promises: ['choice-holds'],
     applies(ledger, { choice }) {
@@ -212,7 +248,8 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     },
   },
   'unblock-forgotten': {
-    manual: 'A device that has missed an older unblock blocks that peer again.',
+    class: 'limit',
+    manual: 'A device of yours that has missed more than 16 unblocks can block one of those peers again.',
     promises: ['choice-holds'],
     applies: (ledger, { phone, choice }) =>
       ledger.settings.MAX_UNBLOCKED !== undefined &&
@@ -221,18 +258,23 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       ledger.phonesOf(phone.person).length > 1,
   },
   'choice-withheld': {
+    class: 'inherent',
     manual: 'and for good any item, large message, drop, removal of a device',
     promises: ['choice-holds'],
     applies: (_, { phone, choice }) =>
       choice !== undefined && choice.by !== phone && phone.cheatedAt.some((at) => at > choice.tick),
   },
   'quota-used-up': {
+    class: 'limit',
+    isTold: true,
     manual: 'No connected relay has room for the outbox, so new messages wait.',
     promises: ['closes'],
     applies: ({ settings }, { phone }) =>
       settings.quotaBytes !== undefined && phone.screen.status.isKeeperFull === true,
   },
   'edit-swept': {
+    class: 'limit',
+    isTold: true,
     manual: 'Later ones are deleted by the local clock.',
     promises: ['audience'],
     applies: (ledger, { message, wasEverListed }) =>
@@ -241,11 +283,14 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       [message, ...ledger.successors(message)].some((one) => wasSwept(one, one.by)),
   },
   'key-swept': {
+    class: 'limit',
+    isTold: true,
     manual: 'Later ones are deleted by the local clock.',
     promises: ['stays-withdrawn'],
     applies: (_, { message }) => message !== undefined && wasSwept(message, message.by),
   },
   'sent-before-copy': {
+    class: 'inherent',
     manual: 'A device that returns to an earlier copy of its directory loses the later messages',
     promises: ['audience'],
     // The copy lacks a friendship or a label, which its user has not ended.
@@ -256,23 +301,33 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       !choices.some(({ by, whom, tick }) => by === message.by && whom === phone.person && tick > message.tick),
   },
   'listed-at-lying-relay': {
+    class: 'inherent',
     manual: "The relay can keep what a writer has taken back, for that envelope's first audience.",
     promises: ['audience'],
     applies: (_, { phone, message, wasEverListed }) =>
       wasEverListed === true && [phone.replayedAt, ...phone.cheatedAt].some((at) => at > (message?.tick ?? Infinity)),
   },
   'choice-between-restored': {
+    class: 'fault',
+    isTold: true,
     manual: 'which then shares no messages and no changes of trust with the other one',
     promises: ['choice-holds'],
     applies: (_, { phone, choice }) =>
-      choice?.by.backedUpAt !== undefined && phone.backedUpAt !== undefined && !choice.by.policy.own.includes(phone),
+      choice?.by.backedUpAt !== undefined &&
+      phone.backedUpAt !== undefined &&
+      !choice.by.policy.own.includes(phone) &&
+      [phone, choice.by].some(isToldOfIsolation),
   },
   'seeks-proxy': {
+    class: 'limit',
+    isTold: true,
     manual: 'All messages that still seek a proxy count as one.',
     promises: ['closes', 'says-why'],
     applies: ({ settings }, { phone }) => settings.pass !== undefined && phone.screen.status.unconfirmed === 1,
   },
   'mailbox-full': {
+    class: 'limit',
+    isTold: true,
     manual: "A friend's mailbox takes 48 stems of one sender, and further ones wait as unconfirmed.",
     promises: ['closes'],
     applies({ settings: { pass, MAX_MAILED = MAILBOX_STEMS }, messages }, { phone }) {
@@ -282,12 +337,15 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     },
   },
   'syncs-unanswered': {
+    class: 'limit',
+    isTold: true,
     manual: "and while the device's messages leave out all friends as `unanswered`",
     promises: ['closes'],
     applies: (_, { phone: { screen, policy } }) =>
       (screen.status.unanswered ?? 0) >= Math.max(1, new Set(policy.friends.map(({ person }) => person)).size),
   },
   'introduces-again': {
+    class: 'inherent',
     manual: 'your device repeats a small introduction at the relay, with pauses that grow from an hour to 30 days',
     promises: ['rests'],
     // No API says whom an introduction is for, so it takes a device with which this one is not friends both ways.

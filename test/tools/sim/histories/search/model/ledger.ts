@@ -25,6 +25,8 @@ interface Draft {
   readonly isForFamily?: boolean;
   /** Its device had a wrong clock. */
   readonly isMisdated?: boolean;
+  /** Its version of the app signs no item. */
+  readonly isUnsigned?: boolean;
   /** The only friend whom its audience names. */
   readonly onlyFor?: Person | undefined;
   /** The people for whom a line with an audience was written. Not even its author's other devices get it. */

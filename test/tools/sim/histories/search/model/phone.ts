@@ -48,6 +48,10 @@ export class Phone {
   readonly name: string;
   readonly bornAt: number;
   lostAt = Infinity;
+  /** When its user removed it on another device. */
+  removedAt: number | undefined;
+  /** Until when it ran a version of the app without items. */
+  lackedItemsUntil = 0;
   /** When its node last started. */
   startedAt = 0;
   /** The device that was restored from its backup. */
@@ -91,7 +95,8 @@ export class Phone {
 
   sees(tick: number, policy: Policy): void {
     const digest = JSON.stringify(policy);
-    if (digest !== this.#digest) this.#policies.push({ tick, policy });
+    // Nobody relies on a lost device, even if it turns up again.
+    if (digest !== this.#digest && !this.isLost) this.#policies.push({ tick, policy });
     this.#digest = digest;
   }
 

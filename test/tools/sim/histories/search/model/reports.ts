@@ -14,6 +14,9 @@ export type Cause =
   | 'dropped'
   | 'outbox-trimmed'
   | 'pal-added'
+  | 'not-forwarded'
+  | 'former-friend'
+  | 'friends'
   | 'size'
   | 'too-large'
   | 'trust'
@@ -95,6 +98,10 @@ export function isNamed(duty: Duty, gaps: readonly Gap[], causes: readonly Cause
     .some(({ detail }) => Object.values(detail ?? {}).some((one) => addresses.includes(one as string)));
 }
 
+/** Whether some version of the app lacks the message's mark. */
+export const mayBeUnknown = ({ ledger, message }: Duty): boolean =>
+  message.mark.startsWith('extra') || (ledger.settings.earlier === 'no-items' && !/line|entry/.test(message.kind));
+
 /** The reports that can count this message: each of its own end of a gap, and about no peer but the other end. */
 function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
   const { message, reader } = duty;
@@ -109,7 +116,7 @@ function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
     ]),
     ...[reader, ...holders].flatMap((phone) => reportsOn(message, phone, ['lagged', 'poison'])),
     ...[reader, ...holders].flatMap((phone) =>
-      message.mark.startsWith('extra') ? reportsOn(message, phone, ['quarantine-full']) : [],
+      mayBeUnknown(duty) ? reportsOn(message, phone, ['quarantine-full']) : [],
     ),
     ...reportsOn(message, message.by, ['operator-dropped']),
   ];

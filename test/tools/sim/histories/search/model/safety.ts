@@ -17,6 +17,7 @@ export function checkDelivery(
   const text = `${reader.name} gets ${message.name} from ${src?.name}`;
   ledger.holds(reader, message);
   ledger.port.log(text);
+  if (reader.isLost) return;
   if (message.kind !== 'item' && (isAgain || reader === by))
     judgeLapse(ledger, { promise: 'once', text, phone: reader, message });
   if (!unsigned && !pass && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))

@@ -14,6 +14,8 @@ const ROWS: Readonly<Record<string, object & Feature>> = {
 };
 
 export const FEATURES = Object.keys(ROWS);
+/** The rows that a plain seed lacks. */
+export const UNUSUAL = FEATURES.filter((name) => name in BOUNDS || ROWS[name]?.isRare);
 
 const withRequired = (name: string): readonly string[] => [name, ROWS[name]?.requires ?? name];
 const excludes = (a: string, b: string): boolean =>

@@ -15,12 +15,13 @@ export const MANNERS = {
   offline: { percent: 35, values: ON },
   /** The connections fall silent after this many bytes. */
   cutAfterBytes: { percent: 15, values: [300, 3_000, 20_000] },
-  clockDays: { percent: 15, values: [365, 90, 3, -3, -365] },
+  /** A handshake accepts an error of under a day. */
+  clockDays: { percent: 15, values: [365, 90, 3, -3, -365, 0.8, 0.8, -0.8], isRare: true },
   fullDisk: { percent: 15, values: ON },
   crashBeforeWrite: { percent: 15, values: [1, 2, 3, 5, 8] },
   crashAfterWrite: { percent: 15, values: [1, 2, 3, 5] },
   /** An event of any device throws after this many calls that change a core. */
-  throwOnce: { percent: 20, values: [0, 1, 2, 3, 5, 8, 13, 21] },
+  throwOnce: { percent: 20, values: [0, 1, 2, 3, 5, 8, 13, 21], isRare: true },
   /** The visit ends this soon after the action. */
   briefMs: { percent: 35, values: [1, 60, 300] },
   /** The user closes the tab as soon as the status allows it. */

@@ -14,7 +14,7 @@ export const SETTINGS = {
   /** In a triangle, Ann and Cat are friends. In a square, Dan is a friend of both. */
   graph: { percent: 25, values: ['triangle', 'triangle', 'square'] },
   /** With an outbox, a message waits a day for its proxy, unless the value ends in `-now`. */
-  pass: { percent: 22, crowdedPercent: 38, values: ['coin', 'stem', 'stem', 'coin-now', 'stem-now'] },
+  pass: { percent: 22, crowdedPercent: 38, values: ['coin', 'stem', 'stem', 'coin-now', 'stem-now'], isRare: true },
   unsigned: { percent: 20, crowdedPercent: 20, values: ON },
   direct: { percent: 40, crowdedPercent: 100, values: ON, excludes: ['pass', 'unsigned', 'noOutbox'] },
   hops: { percent: 25, values: [3] },
@@ -43,7 +43,15 @@ export const LAST_SETTINGS = {
   /** Bob's app is a port and Cat's an emitter, which talk with the agents of the others. */
   targets: { percent: 12, crowdedPercent: 50, values: ON },
   /** At the end, a burst must get through visits that are cut off. */
-  cutVisits: { percent: 5, crowdedPercent: 40, values: ON, excludes: ['noOutbox', 'pass', 'maxHeld'] },
+  cutVisits: { percent: 5, crowdedPercent: 40, values: ON, excludes: ['noOutbox', 'pass', 'maxHeld'], isRare: true },
+  /** Bob begins with an earlier version of the app, until an update or the end. */
+  earlier: { percent: 24, values: ['no-items', 'no-items', 'unsigned', 'no-reply-mark'], excludes: ['targets'] },
+  /** Items end so soon that a clock which links can be past their end. Under `pass`, they may end a day early. */
+  itemHours: { percent: 12, values: [18], excludes: ['pass', 'maxHeld'] },
+  /** A user writes a line in the same turn as a change of trust, or as the start of a new device. */
+  saysAtOnce: { percent: 40, values: ON },
+  /** A phone that was lost turns up again after its removal. */
+  lostReturns: { percent: 35, values: ON },
 } as const satisfies Record<string, Choice>;
 
 export type Settings = Drawn<typeof SETTINGS & typeof LAST_SETTINGS>;

@@ -44,6 +44,7 @@ export interface Kind extends Feature {
 
 const which = [0, 1, 2, 3, 4, 5];
 const whom = ['Ann', 'Bob', 'Cat', 'Dan'] as const;
+const LIES = ['replay', 'withhold', 'garble'] as const;
 const key = [0, 0, 1, 'each'] as const;
 
 const atRelay = (run: (relay: Relay, step: Step) => unknown, args?: Kind['args']): Kind => ({
@@ -90,7 +91,7 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
   backUp: { needs: 'call', run: devices.backUp },
   restore: { needs: 'nothing', turn: 3, weight: 4, run: devices.restore },
   lose: { needs: 'nothing', run: devices.lose },
-  oldCopy: { needs: 'nothing', run: devices.oldCopy },
+  oldCopy: { needs: 'nothing', run: devices.oldCopy, isRare: true },
   update: { needs: 'nothing', args: { version: ['without', 'without', 'strict', 'whole'] }, run: devices.update },
   otherApp: { needs: 'node', weight: 2, args: { kiB: [80, 300, 600] }, run: devices.otherApp },
   closeApp: { needs: 'call', run: (device) => device.closeApp() },
@@ -98,10 +99,10 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
 
   relayOff: atRelay((relay) => (relay.isOn ? relay.kill() : relay.start())),
   relayWiped: atRelay((relay) => relay.wipe()),
-  relayOldCopy: atRelay((relay) => relay.returnToCopy()),
+  relayOldCopy: { ...atRelay((relay) => relay.returnToCopy()), isRare: true },
   relayReplaced: atRelay((relay) => relay.replace()),
   relayMoves: atRelay((relay) => relay.move()),
   relayFull: atRelay((relay) => relay.fill()),
   relaySlow: atRelay((relay) => relay.slowDown()),
-  relayLies: atRelay((relay, { lie = 'replay' }) => relay.tell(lie), { lie: ['replay', 'withhold', 'garble'] }),
+  relayLies: { ...atRelay((relay, { lie = 'replay' }) => relay.tell(lie), { lie: LIES }), isRare: true },
 };

@@ -13,7 +13,7 @@ export async function begin(world: World): Promise<void> {
   const ann = new Device(world, 'Ann');
   const bob = new Device(world, 'Bob');
   const cat = new Device(world, 'Cat');
-  if (settings.outdated) bob.version = 'without';
+  bob.version = settings.earlier ?? (settings.outdated ? 'without' : 'whole');
   const friendships: [Device, Device][] = [
     [ann, bob],
     [bob, cat],

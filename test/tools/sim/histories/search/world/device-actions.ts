@@ -4,6 +4,7 @@ import { Disk } from '../../machine/disk.ts';
 import { machine } from '../../machine/machine.ts';
 import type { Step } from '../history.ts';
 import { Device } from './device.ts';
+import { sayAtOnce } from './message-actions.ts';
 import { STAY_MS } from './world.ts';
 
 const DRAFT_KIB = 20;
@@ -16,6 +17,7 @@ export async function link(device: Device): Promise<unknown> {
   await machine.time.pass(STAY_MS / 2);
   const linked = new Device(world, phone.person);
   await linked.open({ link: await device.call(device.node.me.link({ confirm: () => true })) });
+  await sayAtOnce(linked);
   await machine.time.pass(STAY_MS);
   // The earlier backup is stale.
   if (device.backup !== undefined) await backUp(device);
@@ -43,6 +45,7 @@ export async function restore(device: Device): Promise<unknown> {
   phone.successor = next.phone;
   next.phone.backedUpAt = backup.tick;
   await next.open({ backup: backup.file });
+  await sayAtOnce(next);
   return remove(next, device);
 }
 
@@ -60,10 +63,12 @@ async function remove(device: Device, lost: Device): Promise<void> {
   await device.open();
   await machine.time.pass(STAY_MS);
   const { me } = device.node;
-  if (me.devices.some(({ id }) => id === lost.id)) await device.call(me.remove(lost.id, { now: true }));
+  const isListed = me.devices.some(({ id }) => id === lost.id);
+  if (isListed) await device.call(me.remove(lost.id, { now: true }));
   await machine.time.pass(STAY_MS);
   device.look();
   await device.stop();
+  if (isListed) lost.phone.removedAt = device.world.ledger.tick();
 }
 
 /** The device returns to a copy of its directory. */

@@ -5,7 +5,7 @@ import { SECOND, type Step } from '../history.ts';
 import { judgeLapse } from '../model/lapses.ts';
 import { itemOf, type Message } from '../model/ledger.ts';
 import { addressLine, isRightlyRefused } from './addressed-lines.ts';
-import { numberOf, textOf, type ItemMark } from './app.ts';
+import { hasMark, numberOf, textOf, type ItemMark } from './app.ts';
 import { running } from './computer.ts';
 import type { Device } from './device.ts';
 import { isBadAddress, isRefusal, isUnreachable } from './expected-errors.ts';
@@ -30,6 +30,12 @@ export async function say(device: Device, step: Step, at: number): Promise<void>
   // A later call can be refused while an earlier one is awaited.
   for (const [, call] of calls) call.catch(() => undefined);
   for (const [message, call] of calls) await write(device, message, call);
+}
+
+/** Nothing has had time to settle. */
+export async function sayAtOnce(device: Device): Promise<void> {
+  const { world, phone } = device;
+  if (world.settings.saysAtOnce && world.ledger.beganAt > 0) await say(device, { do: 'say', by: phone.person }, 0);
 }
 
 function publishLine(device: Device, step: Step, at: number): readonly [Message, Promise<unknown>] {
@@ -75,7 +81,7 @@ async function emitted(device: Device, message: Message, emit: () => void, mayLo
   throw reports.find(({ error }) => error)?.error ?? new Error(`${message.name} is neither published nor reported`);
 }
 
-export function post(device: Device, step: Step, at: number): Promise<void> {
+export function post(device: Device, step: Step, at: number): Promise<unknown> {
   const { to = 'all' } = step;
   const mark = isExtra(device, step) ? 'extra-post' : 'post';
   // `pass` refuses a choice of readers.
@@ -83,9 +89,10 @@ export function post(device: Device, step: Step, at: number): Promise<void> {
 }
 
 /** An item without an `audience`, to which a label in `tell` sticks. */
-export const note = (device: Device, step: Step, at: number): Promise<void> => publishItem(device, 'note', step, at);
+export const note = (device: Device, step: Step, at: number): Promise<unknown> => publishItem(device, 'note', step, at);
 
-function publishItem(device: Device, mark: ItemMark, step: Step, at: number): Promise<void> {
+async function publishItem(device: Device, mark: ItemMark, step: Step, at: number): Promise<unknown> {
+  if (!device.hasItems) return false;
   const { phone, world } = device;
   const { to = 'all', bytes } = step;
   const key = `${phone.person}/${mark}/${step.key === 'each' ? at : (step.key ?? 0)}`;
@@ -105,6 +112,7 @@ function publishItem(device: Device, mark: ItemMark, step: Step, at: number): Pr
     isForFriends: to !== 'all',
     onlyFor: person && world.phoneOf(person)?.person,
     isMisdated: device.clockErrorMs !== 0,
+    isUnsigned: device.version === 'unsigned',
   });
   return write(
     device,
@@ -133,9 +141,9 @@ export async function reply(device: Device, { which = 0, whom, key, bytes }: Ste
       .map(({ address, data }) => ({ address, about: world.ledger.message(numberOf(data.text)) }))
       .filter(({ about }) => about.by.person !== phone.person && (whom ?? about.by.person) === about.by.person)
       .filter(({ about }) => key === undefined || itemOf(about).key?.endsWith(`/${key}`));
-  const choices = [...ofOthers(app.replies()).slice(-3), ...ofOthers(device.items)];
+  const choices = [...ofOthers(device.replies).slice(-3), ...ofOthers(device.items)];
   const chosen = choices[which % choices.length];
-  if (chosen === undefined || device.version === 'no-answers') return false;
+  if (chosen === undefined || device.version === 'no-answers' || !hasMark(device.version, 'answer')) return false;
   const message = world.ledger.write(phone, { kind: 'reply', mark: 'answer', about: chosen.about });
   return write(device, message, app.reply(chosen.address, 'answer', { text: textOf(message.number, bytes) }));
 }

@@ -7,6 +7,7 @@ import { checkChoice } from '../model/safety.ts';
 import { LABEL } from './app.ts';
 import type { Device } from './device.ts';
 import { isRefusal } from './expected-errors.ts';
+import { sayAtOnce } from './message-actions.ts';
 import { STAY_MS } from './world.ts';
 
 /** Puts a person on a list or takes them off it. It takes the first candidate if `whom` is none. */
@@ -30,6 +31,7 @@ async function toggle(
     if (device.isOn) {
       device.lookAtPolicy();
       checkChoice(world.ledger, choice, other);
+      await sayAtOnce(device);
     }
   } catch (error) {
     if (list !== 'blocked' || world.settings.MAX_BLOCKED === undefined || !isRefusal(error)) throw error;
@@ -45,7 +47,7 @@ export function label(device: Device, step: Step): Promise<unknown> {
 /** A user can also block a stranger who has signed a reply. */
 export function block(device: Device, step: Step): Promise<unknown> {
   const { pals } = device.node;
-  const signers = device.app.replies().flatMap(({ by, isMine }) => (by && !isMine ? by : []));
+  const signers = device.replies.flatMap(({ by, isMine }) => (by && !isMine ? by : []));
   const known = [...pals.blocked(), ...pals.targets(), ...signers];
   return toggle(device, step, 'blocked', known, (id, isOn) => pals[isOn ? 'block' : 'unblock'](id));
 }

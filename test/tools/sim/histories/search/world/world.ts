@@ -37,7 +37,7 @@ export class World {
     if (settings.twoRelays) this.relays.push(new Relay(this, 'Relay2'));
   }
 
-  /** A lost device never returns. */
+  /** Without the lost ones. */
   get devices(): readonly Device[] {
     return this.computers.filter((one) => one instanceof Device).filter(({ phone }) => !phone.isLost);
   }

@@ -1,0 +1,17 @@
+/** Why an excuse is allowed. A sentence in the manual is no report, so a documented loss can still be a fault. */
+
+export interface Classified {
+  /**
+   * - `inherent`: no design could keep the promise, as when the only copy was on a lost phone.
+   * - `choice`: the user has asked for it, as by a block.
+   * - `limit`: a bound or a decision of the design.
+   * - `fault`: hearsay should do better.
+   */
+  readonly class: 'inherent' | 'choice' | 'limit' | 'fault';
+  /** The sentence that allows it. A silent limit or fault quotes a row of the silent losses in the known issues. */
+  readonly manual: string;
+  /** It requires an event, a status or an error that has told somebody. */
+  readonly isTold?: true;
+}
+
+export const isSilentLoss = (excuse: Classified): boolean => !excuse.isTold && /limit|fault/.test(excuse.class);
