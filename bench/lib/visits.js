@@ -43,10 +43,13 @@ export function drawVisits(perDay, allDays, below) {
   return visits;
 }
 
-/** The library and its simulator's parts. @param {string} checkout @returns {Promise<any>} */
-export async function loadBuild(checkout) {
+/**
+ * The library and its simulator's parts.
+ * @param {string} checkout @param {string[]} more further modules, below dist @returns {Promise<any>}
+ */
+export async function loadBuild(checkout, ...more) {
   const load = (/** @type {string} */ path) => import(String(pathToFileURL(join(checkout, 'dist', `${path}.js`))));
-  const paths = ['index', 'node/node', 'base/random', 'base/util/lazy-import', 'tools/sim/apps/virtual-time'];
+  const paths = ['index', 'node/node', 'base/random', 'base/util/lazy-import', 'tools/sim/apps/virtual-time', ...more];
   const code = Object.assign({}, ...(await Promise.all([...paths, 'tools/sim/apps/simulated-links'].map(load))));
   await code.loadAll();
   return code;
