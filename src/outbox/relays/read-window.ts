@@ -1,19 +1,29 @@
 /**
- * Flow control for all reads at one relay: pages of envelopes, bundles and bodies. A request does not say how large its
- * answer will be, so each counts as the largest answer so far.
+ * Flow control for one kind of reads at one relay: pages of envelopes, or bundles and bodies. A request does not say
+ * how large its answer will be, so each counts as the largest answer so far. As in TCP's slow start, the window begins
+ * with few requests, and grows with the answers.
  */
 
-/** A quarter of what a relay queues for a slow reader. */
+/** The most that a reader holds of each kind, once it has seen how large the answers are (our choice). */
 export const WINDOW_BYTES: number = 4 * 1024 * 1024;
-/** A page of envelopes, and the default size of a payload. */
-const LEAST_ANSWER_BYTES: number = 64 * 1024;
-export const MAX_READS: number = WINDOW_BYTES / LEAST_ANSWER_BYTES;
+/** So many pages of envelopes, or payloads of the default size, fill the window. */
+export const FIRST_READS: number = WINDOW_BYTES / (64 * 1024);
+/** Two full windows and a writer's questions about bodies fit the 1,000 subscriptions that a relay allows. */
+export const MAX_READS = 240;
+/** The further requests that each answer allows (our choice: one round trip opens the window). */
+const GROWTH = 4;
 
 export class ReadWindow {
   /** Each caller bounds its own requests. */
   readonly #waiting: (() => void)[] = [];
   #open = 0;
-  #answerBytes = LEAST_ANSWER_BYTES;
+  #answers = 0;
+  #answerBytes = 1;
+
+  /** The most requests under way. */
+  get width(): number {
+    return Math.min(MAX_READS, FIRST_READS + GROWTH * this.#answers, Math.ceil(WINDOW_BYTES / this.#answerBytes));
+  }
 
   /** Resolves once a request may begin, in the order of the calls. */
   enter(): Promise<void> {
@@ -25,12 +35,12 @@ export class ReadWindow {
 
   leave(answerBytes: number): void {
     this.#open -= 1;
+    if (answerBytes > 0) this.#answers += 1;
     this.#answerBytes = Math.max(this.#answerBytes, answerBytes);
     this.#admit();
   }
 
   #admit(): void {
-    for (; this.#waiting.length > 0 && this.#open * this.#answerBytes < WINDOW_BYTES; this.#open += 1)
-      this.#waiting.shift()?.();
+    for (; this.#waiting.length > 0 && this.#open < this.width; this.#open += 1) this.#waiting.shift()?.();
   }
 }
