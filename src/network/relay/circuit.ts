@@ -24,6 +24,8 @@ export class Circuit {
   #openEnds = 2;
   /** Whether a message was forwarded since the last call of {@link wasUsed}. */
   #wasUsed = true;
+  /** Gets the size of each forwarded message. */
+  onForwarded: ((bytes: number) => void) | undefined;
 
   /** @param onEnd called when both ends are closed */
   constructor(caller: Connection, callee: Connection, clock: Clock, limits: CircuitLimits, onEnd: () => void) {
@@ -55,6 +57,7 @@ export class Circuit {
     from.listen({
       onMessage: (message) => {
         this.#wasUsed = true;
+        this.onForwarded?.(message.length);
         pipe.forward(message);
       },
       onSent: () => back.resumeIfReady(),

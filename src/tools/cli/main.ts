@@ -1,8 +1,7 @@
 /** The `hearsay` CLI: parses the arguments, runs a command, and returns its exit code. See docs/reference/cli.md. */
-import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { HearsayError, type ErrorCode } from '../../base/errors.ts';
-import { MANIFEST } from '../package-paths.ts';
+import { packageVersion } from '../package-paths.ts';
 import { HOME } from './shared-command-options.ts';
 import { addChat } from './commands/chat.ts';
 import { addConfig } from './commands/config.ts';
@@ -74,7 +73,7 @@ function program(terminal: Terminal, failed: () => void): Command {
     .description(
       'Gossip among friends, without a server. Without a command, it opens a page that shows your node, as `up --web --dir ~/.hearsay` does.',
     )
-    .version(version())
+    .version(packageVersion())
     .exitOverride()
     .hook('preAction', (_, command) => warnRoot(command, terminal))
     .configureOutput({
@@ -125,10 +124,3 @@ const CLI_MESSAGES: Partial<Record<ErrorCode, (error: HearsayError) => string>> 
   HEARSAY_LOCKED: ({ value }) =>
     `A node is running in ${String(value)} already, perhaps in another terminal. Stop it, or choose another --dir. \`hearsay status --dir "${String(value)}"\` shows its process id.`,
 };
-
-function version(): string {
-  const manifest = JSON.parse(readFileSync(MANIFEST, 'utf8')) as {
-    readonly version: string;
-  };
-  return manifest.version;
-}

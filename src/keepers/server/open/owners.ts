@@ -1,10 +1,11 @@
 /** The operator's view of the devices that have begun stores. These calls read an index, and need no running keeper. */
 import type { PeerId } from '../../../base/ids.ts';
 import { countIn, pagesOf, under, type KeeperDatabase } from '../../../store/keeper/keeper-database.ts';
+import { introducing } from '../../outbox-wire.ts';
 import { deleted } from './changes.ts';
 import type { Heads } from './heads.ts';
 import { Registrations } from './push/registrations.ts';
-import { asStore, lastPartOf, ownerIndex, OWNERS, sizeOf, storePath } from './records.ts';
+import { asStore, lastPartOf, mailboxPath, ownerIndex, OWNERS, sizeOf, storePath } from './records.ts';
 
 export interface Owner {
   readonly device: PeerId;
@@ -29,7 +30,7 @@ export async function ownersIn(database: KeeperDatabase): Promise<{ count: numbe
   return { count, largest };
 }
 
-/** Deletes the stores that a device began, and its registration for push. Members upload theirs again. */
+/** Deletes the stores that a device began, its mailboxes and its registration for push. Members upload theirs again. */
 export async function forget(heads: Heads, device: PeerId): Promise<Forgotten> {
   // Listed first, so that the call ends although the device begins new stores. Its quota bounds the list.
   const paths: string[] = [];
@@ -43,6 +44,14 @@ export async function forget(heads: Heads, device: PeerId): Promise<Forgotten> {
       return bytes > 0 ? deleted(path) : undefined;
     });
     forgotten.stores += Math.sign(bytes);
+    forgotten.bytes += bytes;
+  }
+  for (const path of [device, introducing(device)].map(mailboxPath)) {
+    let bytes = 0;
+    await heads.insist(path, (head) => {
+      bytes = sizeOf(head);
+      return bytes > 0 ? deleted(path) : undefined;
+    });
     forgotten.bytes += bytes;
   }
   return forgotten;

@@ -12,6 +12,10 @@ export interface Gauge {
   readonly limit?: { readonly max: number; readonly flag: string };
 }
 
+/** A count since the start, or one for each value of a label. The relay chooses those values, never a peer. */
+export type Counter = Pick<Gauge, 'name' | 'help'> &
+  ({ readonly value: number } | { readonly label: string; readonly counts: Readonly<Record<string, number>> });
+
 export interface MetricsServer {
   readonly port: number;
   close(): void;
@@ -21,21 +25,22 @@ const PREFIX = 'hearsay_relay_';
 const MAX_SCRAPERS = 32;
 const IDLE_MS = 10_000;
 
-type Counts = Readonly<Record<string, number>>;
-
-/** The relay chooses the reasons of `refused` and the outcomes of `pushes`, never a peer. */
-export function exposition(gauges: readonly Gauge[], refused: Counts, pushes?: Counts): string {
+export function exposition(version: string, gauges: readonly Gauge[], counters: readonly Counter[]): string {
   const families = gauges.flatMap(({ name, help, value, limit }) => [
     family(name, 'gauge', help, [` ${value}`]),
     limit === undefined ? '' : family(`max_${name}`, 'gauge', `The limit from ${limit.flag}`, [` ${limit.max}`]),
   ]);
-  if (pushes !== undefined) families.push(counter('pushes_total', 'Attempts to send a push', 'outcome', pushes));
-  return families.join('') + counter('refused_total', 'Refusals and evictions', 'reason', refused);
+  return [
+    family('build_info', 'gauge', 'The release of hearsay', labelled('version', { [version]: 1 })),
+    ...families,
+    ...counters.map((one) =>
+      family(one.name, 'counter', one.help, 'label' in one ? labelled(one.label, one.counts) : [` ${one.value}`]),
+    ),
+  ].join('');
 }
 
-function counter(name: string, help: string, label: string, counts: Counts): string {
-  const samples = Object.entries(counts).map(([value, count]) => `{${label}=${JSON.stringify(value)}} ${count}`);
-  return family(name, 'counter', help, samples);
+function labelled(label: string, counts: Readonly<Record<string, number>>): readonly string[] {
+  return Object.entries(counts).map(([value, count]) => `{${label}=${JSON.stringify(value)}} ${count}`);
 }
 
 function family(name: string, type: string, help: string, samples: readonly string[]): string {

@@ -5,6 +5,8 @@ import type { InboundSocket, RelayInstance } from '../../../transport/ws/ws.ts';
 
 export class OpenSockets implements RelayInstance {
   readonly token: string = randomUUID();
+  /** Since the start. */
+  acceptedCount = 0;
   readonly #prefixes = new Map<InboundSocket, string>();
 
   get size(): number {
@@ -18,6 +20,7 @@ export class OpenSockets implements RelayInstance {
   }
 
   accepted(socket: InboundSocket, host: string): void {
+    this.acceptedCount += 1;
     this.#prefixes.set(socket, hostPrefix(host));
     socket.once('close', () => this.#prefixes.delete(socket));
   }

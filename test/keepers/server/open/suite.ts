@@ -1,5 +1,6 @@
 /** The rules of a keeper for anybody, on any database. Each test ends with a recount of the totals and indexes. */
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { INTRODUCE } from '../../../../src/keepers/outbox-wire.ts';
 import { hashOfItem } from '../../../../src/keepers/server/item-hash.ts';
 import { copyDatabase } from '../../../../src/keepers/server/open/copy-database.ts';
 import { claim } from '../../../../src/keepers/server/open/header.ts';
@@ -410,6 +411,19 @@ function operation(): void {
     expect(await keeper.running.usage()).toMatchObject({ friends: 2, shelves: 3 });
     expect(await keeper.running.forget(most!.device)).toEqual({ stores: 2, bytes: most!.bytes });
     expect([await keeper.items(ANN), await keeper.running.usage()]).toMatchObject([2, { friends: 1, shelves: 1 }]);
+  });
+
+  test("forgetting a device deletes both its mailboxes, and not another's", async () => {
+    const mailboxes = async (): Promise<readonly string[]> =>
+      (await entriesUnder(database, '/letters/')).map(([key]) => key);
+    await keeper.post(BOB, ANN);
+    await keeper.post(ANN, BOB);
+    await keeper.poke(ANN, INTRODUCE, { to: BOB, bytes: Uint8Array.of(1) });
+    expect(await mailboxes()).toHaveLength(3);
+    expect((await other.running.forget(BOB)).bytes).toBeGreaterThan(0);
+    expect(await mailboxes()).toEqual([`/letters/${ANN}`]);
+    expect(await entriesUnder(database, 'd/letters/')).toHaveLength(1);
+    await expectExactBooks(database);
   });
 
   test('of two seeds that start together, one gets the database, and a newer format is refused', async () => {

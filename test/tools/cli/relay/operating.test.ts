@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { expect, test } from '@jest/globals';
 import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
 import { hasOtherInstance, INSTANCE_HEADER } from '../../../../src/tools/cli/relay/other-instance.ts';
+import { packageVersion } from '../../../../src/tools/package-paths.ts';
 import { run } from '../command.ts';
 import { complains, end, file, newDir } from '../processes.ts';
 import { SEED, spawnRelay, startRelay } from '../relay-process.ts';
@@ -72,6 +73,41 @@ test('it warns before a limit is reached, and serves its gauge only at --metrics
     expect.arrayContaining(['hearsay_relay_users 3', 'hearsay_relay_max_users 4', 'hearsay_relay_ready 1']),
   );
   expect([await relay.statusOf('/metrics'), await relay.statusOf('/relay/ready')]).toEqual([404, 200]);
+  await end(relay);
+});
+
+test('it names its version, and counts connections and traffic', async () => {
+  const relay = await startRelay(['--store', '16MB', '-d', newDir(), '--metrics-port', '0']);
+  const counters = async (): Promise<readonly number[]> => {
+    const text = await relay.metrics();
+    const names = ['connections', 'relayed_bytes', 'sent_bytes', 'received_bytes', 'store_failures'];
+    return names.map((name) => Number(new RegExp(`^hearsay_relay_${name}_total (.*)`, 'm').exec(text)?.[1]));
+  };
+  expect(await counters()).toEqual([0, 0, 0, 0, 0]);
+  await pair({ keepers: [relay.url] });
+  expect((await counters()).map(Math.sign)).toEqual([1, 1, 1, 1, 0]);
+  expect(await relay.metrics()).toContain(`hearsay_relay_build_info{version="${packageVersion()}"} 1`);
+  expect(JSON.parse(String(relay.output[0]))).toMatchObject({ version: packageVersion() });
+  await end(relay);
+});
+
+test('under --json, a warning is a line of JSON on standard error', async () => {
+  const relay = await startRelay();
+  await end(relay);
+  expect(JSON.parse(relay.errors)).toEqual({
+    type: 'warning',
+    reason: 'new-key',
+    message: expect.stringContaining('HEARSAY_SEED'),
+  });
+});
+
+test.each([
+  [[], /^reach +The relay knows no public address.*`--url`\.$/],
+  [['--url', 'wss://relay.example'], /^reach +Others can reach you from everywhere\.$/],
+])('with %j, `hearsay status` gives advice for a relay', async (flags, advice) => {
+  const dir = newDir();
+  const relay = await startRelay([...flags, '-d', dir]);
+  expect((await run(['status', '-d', dir])).output).toContainEqual(expect.stringMatching(advice));
   await end(relay);
 });
 
