@@ -16,3 +16,7 @@ export function startPostgres(tls?: { cert: string; key: string }, hba?: readonl
 /** In transaction mode. */
 export function startPgBouncer(before: Server): Promise<Server>;
 export function freePort(): Promise<number>;
+export function startNginx(
+  port: number,
+  files: Readonly<Record<string, string>>,
+): Promise<Pick<Server, 'stop'> & { log(): string }>;

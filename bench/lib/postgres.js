@@ -1,7 +1,7 @@
-/** Starts a PostgreSQL or a PgBouncer on loopback, in a temporary folder. The tests use this too. */
+/** Starts a PostgreSQL, a PgBouncer or an nginx on loopback, in a temporary folder. The tests use this too. */
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -14,7 +14,7 @@ export const PASSWORD = 'only-for-loopback';
 const DEBIAN = '/usr/lib/postgresql';
 const versions = existsSync(DEBIAN) ? readdirSync(DEBIAN).map((version) => join(DEBIAN, version, 'bin')) : [];
 const env = { PATH: [process.env['PATH'], ...versions, '/usr/sbin'].join(delimiter), LC_ALL: 'C' };
-/** Both servers refuse to run as root. */
+/** PostgreSQL and PgBouncer refuse to run as root. */
 const owner = process.getuid?.() === 0 ? { uid: idOfNobody('-u'), gid: idOfNobody('-g') } : undefined;
 
 /**
@@ -57,6 +57,20 @@ default_pool_size = 4
 `;
   const cwd = folderWith({ config, users: `"relay" "${PASSWORD}"\n` });
   return startServer('pgbouncer', ['config'], { cwd, port, ready: /process up/, signal: 'SIGKILL' });
+}
+
+/**
+ * In the foreground, with a log of requests that is on unless the configuration turns it off.
+ * @param {number} port @param {Record<string, string>} files among them `nginx.conf`
+ */
+export async function startNginx(port, files) {
+  const ownFiles = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((use) => `${use}_temp_path ${use};`);
+  const config = String(files['nginx.conf']).replace('http {', `$& ${ownFiles.join(' ')} access_log nginx.log;`);
+  const cwd = folderWith({ ...files, 'nginx.conf': config });
+  const globals = 'daemon off; pid nginx.pid; error_log stderr notice; error_log nginx.log;';
+  const args = ['-p', cwd, '-c', 'nginx.conf', '-e', 'stderr', '-g', globals];
+  const { stop } = await startServer('nginx', args, { cwd, port, ready: /start worker process \d/, signal: 'SIGTERM' });
+  return { stop, log: () => readFileSync(join(cwd, 'nginx.log'), 'utf8') };
 }
 
 export async function freePort() {

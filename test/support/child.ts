@@ -11,7 +11,7 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join, posix, relative } from 'node:path';
+import { basename, dirname, join, posix, relative, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -103,7 +103,7 @@ export function builtFile(path: string): string {
 
 /**
  * Starts any module.
- * @param path its path after a build: `build/examples/demo/demo.js`, `scripts/example.js`
+ * @param path its path after a build, such as `scripts/example.js`, or an absolute one
  * @param cwd the folder it works in
  * @param env more environment variables
  */
@@ -113,7 +113,7 @@ export function spawnModule(
   cwd?: string,
   env?: NodeJS.ProcessEnv,
 ): Running {
-  const child = spawn(process.execPath, [join(own ?? shared, path), ...args], {
+  const child = spawn(process.execPath, [resolve(own ?? shared, path), ...args], {
     stdio: 'pipe',
     cwd,
     env: env && { ...process.env, ...env },
