@@ -23,6 +23,7 @@ interface Element {
 declare const document: { querySelectorAll(selector: string): Iterable<Element> };
 declare const navigator: { readonly serviceWorker: { readonly ready: Promise<unknown> } };
 declare const localStorage: Readonly<Record<string, string>>;
+declare const screens: ReadonlySet<string>;
 declare const indexedDB: { databases(): Promise<unknown> };
 declare const Image: new () => { src: string; decode(): Promise<void> };
 declare const DataTransfer: new () => { readonly items: { add(file: File): void }; readonly files: unknown };
@@ -190,6 +191,19 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
         'Bob',
       ]);
     });
+  });
+
+  test('a returning user sees placeholders while the page starts, and never an empty list', async () => {
+    const record = `<script>
+      globalThis.screens = new Set();
+      new MutationObserver(() => {
+        for (const { className } of document.querySelectorAll('.placeholders, .empty, .cards')) screens.add(className);
+      }).observe(document, { childList: true, subtree: true });
+    </script>`;
+    const page = new TextDecoder().decode(site.files.get('/') as Uint8Array);
+    site.files.set('/recorded.html', page.replace('<script', `${record}<script`));
+    const shown = (): Promise<string[]> => find(cat, '.card').then(() => cat.run(() => [...screens]));
+    expect(await visit(cat, shown, `${site.url}recorded.html`)).toEqual(['placeholders', 'cards']);
   });
 
   test('a private answer passes a friend who cannot read it, and text that looks like markup stays text', async () => {

@@ -9,7 +9,7 @@ import { Me } from './Me.tsx';
 import { Mine } from './Mine.tsx';
 import { MoveIn, OpenedDeviceLink } from './MoveIn.tsx';
 import { NotifyOffer, NotifySwitch } from './Notifications.tsx';
-import { Icon, useAction, useLatest } from './parts.tsx';
+import { Icon, Placeholders, useAction, useLatest } from './parts.tsx';
 import { FIRST_SCREEN, NAME } from './stored.ts';
 
 const SCREENS = [
@@ -69,10 +69,19 @@ function Welcome({ choose }: { choose: (name: string) => Promise<void> }) {
   );
 }
 
+function useReady(): boolean {
+  const [isReady, setReady] = useState(false);
+  useEffect(() => void ready.then(() => setReady(true), console.warn), []);
+  return isReady;
+}
+
 function Screens({ name }: { name: string }) {
   const [screen, setScreen] = useState(firstScreen);
-  const people = useLatest(people$) ?? [];
+  const knownPeople = useLatest(people$);
+  const people = knownPeople ?? [];
   const replies = useLatest(replies$);
+  // Until then each list is empty, whatever the device has stored.
+  const isReady = useReady() && knownPeople !== undefined;
   const chats = useMemo(() => chatsOf(replies ?? []), [replies]);
   const invites = useInvites(() => setScreen(SCREENS[3]));
   const toAnswer = chats.filter(({ last }) => !last.isMine).length;
@@ -83,18 +92,19 @@ function Screens({ name }: { name: string }) {
     <>
       <header>
         <h1>{screen.title}</h1>
-        <Status isNew={!hasFriends && screen.label === 'Borrow'} />
+        <Status isReady={isReady} isNew={!hasFriends && screen.label === 'Borrow'} />
       </header>
       <main>
         {invites.notices}
         {isInIosBrowser && hasFriends && <MoveToHomeScreen toBackup={() => setScreen(SCREENS[4])} />}
         <NotifyOffer hasWritten={chats.some(({ first }) => first.isMine)} />
-        {screen.label === 'Borrow' && <Borrow name={name} people={people} />}
-        {screen.label === 'Lend' && <Mine name={name} people={people} />}
-        {screen.label === 'Chats' && <Chats name={name} chats={chats} people={people} />}
-        {screen.label === 'Chats' && <NotifySwitch />}
-        {screen.label === 'Friends' && <Friends name={name} people={people} accept={invites.accept} />}
-        {screen.label === 'Me' && <Me hasFriends={hasFriends} />}
+        {!isReady && screen.label !== 'Me' && <Placeholders />}
+        {isReady && screen.label === 'Borrow' && <Borrow name={name} people={people} />}
+        {isReady && screen.label === 'Lend' && <Mine name={name} people={people} />}
+        {isReady && screen.label === 'Chats' && <Chats name={name} chats={chats} people={people} />}
+        {isReady && screen.label === 'Chats' && <NotifySwitch />}
+        {isReady && screen.label === 'Friends' && <Friends name={name} people={people} accept={invites.accept} />}
+        {screen.label === 'Me' && <Me isNew={knownPeople?.length === 0} />}
       </main>
       <nav>
         {SCREENS.map((one) => (
@@ -131,9 +141,7 @@ function warningOf(status: ReturnType<typeof useSending>, isReady: boolean): str
 }
 
 /** @param isNew a newcomer's first screen must not send them away */
-function Status({ isNew }: { isNew: boolean }) {
-  const [isReady, setReady] = useState(false);
-  useEffect(() => void ready.then(() => setReady(true), console.warn), []);
+function Status({ isReady, isNew }: { isReady: boolean; isNew: boolean }) {
   const warning = warningOf(useSending(), isReady);
   return (
     <p className={warning ? 'status busy' : 'status'} role="status">

@@ -7,7 +7,7 @@ import { Sheet, useAction } from './parts.tsx';
 
 const dayOf = (ms: number) => new Date(ms).toLocaleDateString('en', { dateStyle: 'medium' });
 
-export function Me({ hasFriends }: { hasFriends: boolean }) {
+export function Me({ isNew }: { isNew: boolean }) {
   const [me, setMe] = useState<Awaited<ReturnType<typeof aboutMe>>>();
   const [devices, setDevices] = useState<readonly Device[]>([]);
   const [sheet, setSheet] = useState<string>();
@@ -52,7 +52,7 @@ export function Me({ hasFriends }: { hasFriends: boolean }) {
       </ul>
       <button onClick={() => setSheet('link')}>Link another device</button>
       {problem}
-      {!hasFriends && <MoveIn />}
+      {isNew && <MoveIn />}
       {sheet === 'backup' && <BackupSheet onClose={close} />}
       {sheet === 'link' && <LinkSheet onClose={close} />}
       {sheet === 'older' && (

@@ -51,6 +51,17 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
   );
 }
 
+/** Stands for a list that is still being read. The status says so in words. */
+export function Placeholders() {
+  return (
+    <div className="placeholders" aria-hidden>
+      <span />
+      <span />
+      <span />
+    </div>
+  );
+}
+
 export function Sheet({ title, onClose, children }: { title: string; onClose: () => void; children: ReactNode }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
