@@ -19,8 +19,8 @@ async function circleAfter(scene: Scene): Promise<Circle> {
 }
 
 test.each([
-  { what: 'nothing new', friends: 2, small: 0, most: 5 },
-  { what: 'one item of each of 100 friends', friends: 100, small: 1, most: 9 },
+  { what: 'nothing new', friends: 2, small: 0, most: 4 },
+  { what: 'one item of each of 100 friends', friends: 100, small: 1, most: 8 },
   { what: '1,000 items of one friend', friends: 1, small: 1_000, most: 13 },
 ])('a visit with $what takes at most $most round trips', async ({ friends, small, most }) => {
   const { items, restMs } = await (await circleAfter({ friends, small })).measure(LINKS.far);
