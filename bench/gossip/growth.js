@@ -4,7 +4,7 @@
  *     npm run bench -- growth [scenes] [--baseline <a built checkout>] [--calls]
  *
  * The scenes are `online`, `absent`, `apps` and `seen`. Whole nodes run in one process, in memory and in virtual time.
- * The figure is their CPU time. With `--calls` it is the calls of hearsay's functions, which other load does not change.
+ * The figure is their CPU time. With `--calls` it is the calls of hearsay's functions, which no other load changes.
  */
 import { execFileSync } from 'node:child_process';
 import { EventEmitter } from 'node:events';
@@ -83,7 +83,8 @@ class Person {
   }
 }
 
-/** @type {Record<string, { what: string, usual: number, run: (world: World, size: number, measure: Measure) => Promise<void> }>} */
+/** @typedef {(world: World, size: number, measure: Measure) => Promise<void>} Run */
+/** @type {Record<string, { what: string, usual: number, run: Run }>} */
 const SCENES = {
   online: {
     what: 'linked friends',

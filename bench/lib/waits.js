@@ -1,6 +1,6 @@
 /**
- * A visitor, her friends and a relay, as whole nodes in virtual time. Work takes no time there, so the length of a visit
- * is what it waits for. Nobody is online together with a friend.
+ * A visitor, her friends and a relay, as whole nodes in virtual time. Work takes no time there, so a visit lasts as
+ * long as it waits. Nobody is online together with a friend.
  */
 import { MemoryLevel } from 'memory-level';
 import { ShapedLink } from './shaped-link.js';
