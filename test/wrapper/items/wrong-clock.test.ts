@@ -42,6 +42,15 @@ test.each(['claim', 'answer'] as const)('a waiting reply of the mark `%s` still 
   expect(await town.visit(ann)).toBe('Friday?');
 });
 
+test('the items of a user who has no friend yet return, too', async () => {
+  const { town } = await Correspondents.meet();
+  const dan = await town.lender('Dan');
+  await dan.post('diary');
+  await town.stop(dan);
+  expect(await visitAt(town, dan, 365)).toEqual([]);
+  await town.visit(dan, () => expect(dan.shown).toEqual(['diary']));
+});
+
 test('an item that waits for a proxy still leaves', async () => {
   const { town, ann, bob, cat } = await Correspondents.meet({ marks: unsigned, pass: 'stem', passWaitMs: DAY_MS });
   await town.visit(ann, () => ann.post('bike'));
