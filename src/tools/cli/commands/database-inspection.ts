@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
+import { openIdentity } from '../../../transport/identity.ts';
 import { homeDirOption, type CommonOptions } from '../shared-command-options.ts';
 import { line, note, plainJson, type Terminal } from '../terminal-output.ts';
 import { expectWholeLine, textStream } from '../input-text-decoding.ts';
@@ -52,7 +53,7 @@ export function addStore(program: Command, terminal: Terminal): void {
       const isNew = async (): Promise<void> => {
         note(terminal, `These ids apply once the app "${topic}" first runs in ${dir}.`);
         // A node takes a database without an identity for a loss.
-        if (!hasDatabase) await (await import('../../../transport/identity.ts')).openIdentity(dir);
+        if (!hasDatabase) await openIdentity(dir);
       };
       line(terminal, `${await importSeen(dir, topic, linesOf(terminal), damaged, isNew)} ids`);
     },
