@@ -1,7 +1,7 @@
 /** The user finds the phone that they have removed, and writes on it. */
 import { expect, test } from '@jest/globals';
 import '../../support/cheap-scrypt.ts';
-import { Circles, eventsOf } from '../../wrapper/items/circles.ts';
+import { Circles } from '../../wrapper/items/circles.ts';
 
 const REMOVED = { code: 'HEARSAY_NOT_A_MEMBER' };
 
@@ -24,9 +24,13 @@ async function afterRemoval(hasRelay: boolean) {
 test.each(['an outbox', 'a link'])('a removed phone learns of it through %s, and refuses to write', async (way) => {
   const { town, ann, bob } = await afterRemoval(way === 'an outbox');
   if (way === 'an outbox') await town.stop(bob);
+  // The news can come before the manual clock hands the app to this test.
+  const logged: string[] = [];
+  const log = (_fields: object, name: string): void => void logged.push(name);
+  ann.setup = { ...ann.setup, node: { ...ann.setup.node, logger: { debug: log, info: log, warn: log, error: log } } };
   await town.start(ann);
   await town.pass(20_000);
-  expect([ann.app.status.isRemoved, eventsOf(ann, 'device-removed').length]).toEqual([true, 1]);
+  expect([ann.app.status.isRemoved, logged.filter((name) => name === 'device-removed').length]).toEqual([true, 1]);
   await town.update(ann, {});
   await expect(ann.post('b')).rejects.toMatchObject(REMOVED);
   await expect(ann.app.withdraw('offer', 'a')).rejects.toMatchObject(REMOVED);
