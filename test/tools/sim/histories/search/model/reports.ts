@@ -17,6 +17,8 @@ export type Cause =
   | 'not-forwarded'
   | 'former-friend'
   | 'friends'
+  | 'not-signed'
+  | 'stored-unsigned'
   | 'size'
   | 'too-large'
   | 'trust'
