@@ -63,7 +63,7 @@ export class LaterTrust {
     this.#unrestored = port.peek(UNRESTORED) as readonly Change[] | 'unknown' | undefined;
   }
 
-  /** What a restore from any backup of this device should know. */
+  /** The user's present trust, for a restore from any backup of this device. */
   get record(): TrustRecord | undefined {
     const { pals, settings, devices } = this.#port;
     const own = devices();
