@@ -176,7 +176,7 @@ describe('`app.explain()`', () => {
     const group = await ann.group('trip');
     const run = (name: string, agent: Agent) => ann.run(name, agent, { in: group });
     expect(await (await town.run({ run } as unknown as HearsayNode)).say(5)).toMatch(
-      /runs in a group.*\n.*to fit the schema/,
+      /runs in a group.*\nProblems of the app.*\n.*to fit the schema/,
     );
   });
 });
