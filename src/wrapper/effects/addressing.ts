@@ -26,6 +26,15 @@ export interface Address {
   readonly readers?: readonly PeerId[];
 }
 
+const UNREACHABLE: Readonly<Record<Unreachable | 'offline', string>> = {
+  blocked: 'is blocked',
+  'not-a-pal': 'is no friend of yours',
+  'not-mutual': 'has ended the friendship',
+  'no-label': 'lacks the label in `tell`',
+  'own-device': 'is yourself',
+  offline: 'is offline, and `durable` is false',
+};
+
 /**
  * @returns `undefined` if the mark has no `audience`
  * @throws HearsayError `HEARSAY_BAD_DATA` unless each named person can get the message, and the errors of `audience`
@@ -47,7 +56,7 @@ export function addressOf(
       if (addressBook.refusalOf(device, config) === undefined) readers.add(personOf(device, bowl));
   for (const id of peopleIn(audience)) {
     const found = findPerson(id, settings, config, bowl);
-    if ('reason' in found) throw badAudience(message, `name only friends who can get it (unlike ${id})`, found.reason);
+    if ('reason' in found) throw unreachable(message, id, found.reason);
     for (const reader of found.readers) readers.add(reader);
   }
   return { hops: 1, readers: [...readers].sort() };
@@ -108,6 +117,11 @@ function findPerson(
 
 function labelsIn({ to = [] }: ItemAudience): readonly string[] {
   return to.flatMap((reader) => ('label' in reader ? reader.label : []));
+}
+
+function unreachable({ mark }: MarkedData, id: PeerId, reason: Unreachable | 'offline'): HearsayError {
+  const message = `Nobody gets this \`${mark}\`: its \`audience\` names ${id}, who ${UNREACHABLE[reason]} (${reason}).`;
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', message, value: reason });
 }
 
 function badAudience({ mark }: MarkedData, rule: string, value: unknown): HearsayError {
