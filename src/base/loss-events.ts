@@ -6,7 +6,7 @@ const EVICTED = {
   tombstones: 'one friend has brought too many tombstones, so an ended item can return',
   signers: 'too many devices have signed one item, so a block of this one would not hide it',
   'former-strangers': 'too many strangers have subscribed, so this one learns of withdrawals only if it returns',
-  'unconfirmed-clock': 'too many records have expired by a clock that is unconfirmed',
+  'unconfirmed-clock': 'too many records have expired by a clock that is unconfirmed, or was ahead',
   'hidden-replies': 'one friend has brought too many replies that the app does not list',
   'reply-routes': 'too many replies have come through one friend, so the oldest have lost their routes',
   'expired-replies': 'the replies about expired items take too much room to wait for a renewal',

@@ -330,4 +330,9 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'post', by: 'Ann', device: 1 },
     ],
   },
+  'a clock that was hours ahead is reported if expired items have found no room': {
+    seed: 1270652,
+    settings: { furnished: true, itemHours: 18, MAX_SWEPT: 1 },
+    steps: [{ do: 'visit', by: 'Cat', clockDays: 0.8 }],
+  },
 };
