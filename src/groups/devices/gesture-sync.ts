@@ -43,20 +43,21 @@ export class GestureSync {
     return this.#friends.filter((pal) => (this.#received(pal) ?? this.#shared(pal)) === undefined);
   }
 
-  /** The devices of the mutual friends who have not added this device on any of theirs. They may have lost them all. */
+  /**
+   * The devices of the mutual friends who have not added this device on any of theirs. They may have lost them all.
+   * The map has no gesture of a friend's new phone that only a backup's records have named.
+   */
   get unheard(): readonly PeerId[] {
-    const presumed = this.#presumed;
-    if (presumed.size === 0) return [];
-    this.#unheard ??= this.#port.pals
-      .people()
-      .flatMap(({ devices }) =>
-        devices.every((pal) => this.#received(pal) === undefined) ? devices.filter((pal) => presumed.has(pal)) : [],
-      );
+    this.#unheard ??= this.#port.pals.people().flatMap(({ person, devices }) => {
+      if (devices.some((pal) => this.#received(pal) !== undefined)) return [];
+      return devices.includes(person) ? devices.filter((pal) => this.#presumed.has(pal)) : devices;
+    });
     return this.#unheard;
   }
 
   /** Those of {@link unheard} who may never add this device, since the user's device list is too long. */
   get unconvinced(): readonly PeerId[] {
+    if (this.#presumed.size === 0) return [];
     const { unheard } = this;
     return unheard.length > 0 && this.#port.isListFull() ? unheard : [];
   }

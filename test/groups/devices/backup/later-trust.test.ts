@@ -60,6 +60,22 @@ test('a later loss of a label holds, also for a friend who has changed devices s
   expect(reported(next)).toEqual([]);
 });
 
+test('a friend who has changed devices since is named until she answers', async () => {
+  const { town, ann, mum, backUp, lose, restore } = await household();
+  const [hers, mums] = [await backUp(ann), await backUp(mum)];
+  await lose(mum);
+  const newMum = await restore(mum, mums);
+  await town.until(newMum.node.me.remove(mum.node.id, { now: true }));
+  await town.pass(20_000);
+  for (const one of [ann, newMum]) await lose(one);
+  const next = await restore(ann, hers);
+  await town.settle();
+  expect(next.app.status.unansweredBy).toEqual([mum.node.id]);
+  await town.start(Object.assign(newMum, { setup: mum.setup }));
+  await town.settle();
+  expect(next.app.status.unansweredBy).toBeUndefined();
+});
+
 test('nothing widens, and each start names what still differs until a new backup', async () => {
   const { town, ann, mum, bob, cat, backUp, lose, restore } = await household();
   await town.until(ann.node.pals.block(mum.node.id));
