@@ -38,6 +38,8 @@ const CHECK_WIDTH = 256;
 
 export class BodyUploads {
   readonly references: BodyReferences;
+  /** Whether this round has found that the log lacks a body which no relay has. */
+  hasGivenUp = false;
   readonly #port: BodyUploadsPort;
   /** The ids of the bodies that each relay is known to have. */
   readonly #present = new WeakMap<KeeperSession, Set<string>>();
@@ -165,6 +167,7 @@ export class BodyUploads {
 
   async endRound(): Promise<void> {
     this.#retracted.clear();
+    this.hasGivenUp = false;
     const uploaded = [...this.#uploaded];
     this.#uploaded.clear();
     await Promise.all(uploaded.map(([session, key]) => session.checkRoom(key)));
@@ -183,6 +186,7 @@ export class BodyUploads {
     if (this.#isOver(id)) return 'stored';
     if (body !== undefined) return this.#upload(id, key, body, lacking, sessions);
     if (app.isDetached) return 'failed';
+    this.hasGivenUp ||= lacking.length === sessions.length;
     if (isUnconfirmed === true && lacking.length === sessions.length) app.reportUnsent(1);
     // If the log has lost it, a reader asks for it, and first answers may bring it again.
     this.#settle(id, sessions);
