@@ -25,6 +25,18 @@ test("a removal names the items whose keys the device may have, and a friend's n
   expect(replaced).toEqual([{ type: 'pal-replaced', peer: phone.node.id, by: [ann.node.id] }]);
 });
 
+test("adding a friend's removed device names the present ones", async () => {
+  const { town, ann, bob } = await new Circles().household();
+  const phone = await town.secondDevice(ann, 'Phone');
+  const obsolete = follow(bob, 'pal-obsolete');
+  await town.stop(phone);
+  await town.until(ann.node.me.remove(phone.node.id, { now: true }));
+  await town.settle();
+  await town.until(bob.node.pals.meet(phone.node.id));
+  await town.settle();
+  expect(obsolete).toEqual([{ type: 'pal-obsolete', peer: phone.node.id, by: [ann.node.id] }]);
+});
+
 test('dropping a friend who has not answered the new device is reported', async () => {
   const { town, ann, mum, bob } = await new Circles().household();
   await town.stop(bob);
