@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { seedsIn } from '../command.ts';
 import { draw } from './draw.ts';
-import { parsed, printed, type History } from './history.ts';
+import { hasRow, parsed, printed, type History } from './history.ts';
 import { mutantChanges, MUTANTS } from './mutants.ts';
 import { openSearch, type SearchPool } from './search-pool.ts';
 import { shrink } from './shrink.ts';
@@ -19,7 +19,8 @@ const USAGE = `Usage: npm run search -- [options]
   --processes 2       how many run at once (default: one for each core)
   --no-shrink         only names the seeds that fail
   --log               prints all that users do and see, and does not shrink
-  --mutant <name>     brings a fault back, and stops at the first history that fails only with it`;
+  --mutant <name>     brings a fault back, runs the seeds that have its rows, and stops at the first that
+                      fails only with it`;
 
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
@@ -36,11 +37,13 @@ type Values = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-function historiesOf({ history, seeds = '1-100', without }: Values): readonly History[] {
+function historiesOf({ history, seeds = '1-100', without, mutant = '' }: Values): readonly History[] {
   if (history !== undefined) return [parsed(readFileSync(history, 'utf8'))];
   const rows = without?.split(',') ?? [];
   if (!rows.every((row) => FEATURES.includes(row))) throw new RangeError(`The rows are ${FEATURES.join(', ')}.`);
-  return seedsIn(seeds).map((seed) => draw(seed, rows));
+  const needed = MUTANTS[mutant]?.rows ?? [];
+  const drawn = seedsIn(seeds).map((seed) => draw(seed, rows));
+  return drawn.filter((one) => needed.every((row) => hasRow(one, row)));
 }
 
 async function search(values: Values, pool: SearchPool): Promise<Summary> {

@@ -54,6 +54,13 @@ export interface Choice extends Feature {
   readonly values: readonly unknown[];
 }
 
+/** @param row the name of a setting, a step or a manner, or `name=value`, or `!name` for one that is absent */
+export function hasRow(history: History, row: string): boolean {
+  if (row.startsWith('!')) return !hasRow(history, row.slice(1));
+  const fields = [history.settings, ...history.steps].flatMap((one) => Object.entries(one));
+  return fields.some(([name, value]) => [name, `${name}=${value}`].includes(row) || (name === 'do' && value === row));
+}
+
 /** As it stands in `past-faults.ts`. */
 export function printed({ seed, settings, steps }: History): string {
   const literal = (fields: object): string => {

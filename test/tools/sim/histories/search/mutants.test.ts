@@ -6,7 +6,17 @@ import type { PromiseName } from './model/ledger.ts';
 import { mutantChanges } from './mutants.ts';
 import { openSearch, type SearchPool } from './search-pool.ts';
 
-const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName }>> = {
+type Found = History & { readonly promise: PromiseName };
+
+const RESTORE = { do: 'restore', by: 'Ann' } as const;
+const restoreAfter = (change: 'block' | 'label'): Found => ({
+  promise: 'choice-holds',
+  seed: 1,
+  settings: { backedUp: true },
+  steps: [{ do: change, by: 'Ann' }, RESTORE],
+});
+
+const SHRUNK: Readonly<Record<string, Found>> = {
   'sheds-for-others': {
     promise: 'no-needless-loss',
     seed: 33,
@@ -304,6 +314,74 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
     steps: [
       { do: 'say', by: 'Ann' },
       { do: 'quote', by: 'Bob' },
+    ],
+  },
+  'restore-unblocks': restoreAfter('block'),
+  'restore-befriends': restoreAfter('label'),
+  'old-trust-untold': { ...restoreAfter('label'), settings: { backedUp: true, noOutbox: true } },
+  'recovered-reply-dropped': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { backedUp: true, furnished: true, apart: true },
+    steps: [{ do: 'reply', by: 'Ann' }, RESTORE, RESTORE, RESTORE],
+  },
+  'itemless-app-drops-pokes': {
+    promise: 'closing',
+    seed: 1,
+    settings: { earlier: 'no-items', furnished: true, apart: true },
+    steps: [
+      { do: 'withdraw', by: 'Ann' },
+      { do: 'visit', by: 'Bob' },
+    ],
+  },
+  'signed-item-refused': { promise: 'arrives', seed: 1, settings: { earlier: 'unsigned', furnished: true }, steps: [] },
+  'unsigned-hidden-silently': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { earlier: 'unsigned' },
+    steps: [{ do: 'post', by: 'Bob' }],
+  },
+  'accept-holds-silently': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { operators: true, outdated: true },
+    steps: [
+      { do: 'say', by: 'Ann', extra: true },
+      { do: 'visit', by: 'Bob' },
+    ],
+  },
+  'removed-phone-unaware': {
+    promise: 'accounted',
+    seed: 1,
+    settings: { backedUp: true, lostReturns: true },
+    steps: [RESTORE],
+  },
+  'deletes-without-lag': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { itemHours: 18, furnished: true },
+    steps: [{ do: 'visit', by: 'Ann', clockDays: 0.8 }],
+  },
+  'unanswered-is-excluded': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { saysAtOnce: true, addsById: true, noOutbox: true, hops: 1 },
+    steps: [{ do: 'invite', by: 'Ann' }],
+  },
+  'new-phone-inherits-nothing': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { backedUp: true },
+    steps: [RESTORE, { do: 'say', by: 'Bob', hasty: true }],
+  },
+  'skip-takes-later-lines': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { noOutbox: true },
+    steps: [
+      { do: 'block', by: 'Ann' },
+      { do: 'block', by: 'Ann' },
+      { do: 'say', by: 'Bob' },
     ],
   },
 };

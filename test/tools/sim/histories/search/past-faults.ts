@@ -335,4 +335,29 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
     settings: { furnished: true, itemHours: 18, MAX_SWEPT: 1 },
     steps: [{ do: 'visit', by: 'Cat', clockDays: 0.8 }],
   },
+  "after its first update with items, an app offers the quarantined ones to a friend's new device": {
+    seed: 2002381,
+    settings: { furnished: true, apart: true, earlier: 'no-items' },
+    steps: [
+      { do: 'link', by: 'Ann' },
+      { do: 'meet', by: 'Ann' },
+    ],
+  },
+  'a friend who is added again returns with all devices': {
+    seed: 2002969,
+    settings: { neverMet: true, twoDevices: true, furnished: true, apart: true },
+    steps: [
+      { do: 'part', by: 'Bob' },
+      { do: 'part', by: 'Bob', whom: 'Ann' },
+    ],
+  },
+  'a call that has left the log while it waited for room reaches a reader who had asked for it': {
+    seed: 1270357,
+    settings: { graph: 'triangle', apart: true, maxPayloadWindowBytes: 65536, quotaBytes: 65536 },
+    steps: [
+      { do: 'addToList', by: 'Ann', count: 4, bytes: 7000 },
+      { do: 'addToList', by: 'Cat' },
+      { do: 'say', by: 'Ann', count: 70, bytes: 900 },
+    ],
+  },
 };

@@ -18,6 +18,8 @@ export class Summary {
   readonly failed: number[] = [];
   /** The duties that a fault has left unmet while nobody was told, by the kind of seed. */
   readonly silentFaults = { plain: 0, other: 0 };
+  /** Those in plain seeds, each with its excuse, count and seed. */
+  readonly plainFaults: string[] = [];
   /** Of seeds for a feature or a pair, and of duties for a verdict. */
   readonly #counts = new Map<string, number>();
   /** By code, the seed of each device that has printed a loss of lines which all arrived. */
@@ -35,7 +37,9 @@ export class Summary {
     for (const [name, count] of Object.entries(duties)) {
       this.#counts.set(name, this.count(name) + count);
       this.#duties += count;
-      if (SILENT_FAULTS.includes(name)) this.silentFaults[isPlain(history.seed) ? 'plain' : 'other'] += count;
+      if (!SILENT_FAULTS.includes(name)) continue;
+      this.silentFaults[isPlain(history.seed) ? 'plain' : 'other'] += count;
+      if (isPlain(history.seed)) this.plainFaults.push(`${name} ${count} (seed ${history.seed})`);
     }
   }
 
@@ -59,6 +63,7 @@ export class Summary {
       `Excused, and somebody was told: ${counted(excuses(true))}`,
       `Excused, and nobody was told: ${counted(excuses(false))}`,
       `Of those, faults: ${this.silentFaults.plain} in plain seeds, and ${this.silentFaults.other} in the others`,
+      ...(this.plainFaults.length > 0 ? [`In plain seeds: ${this.plainFaults.join(', ')}`] : []),
       `Devices that printed a loss of lines which all arrived: ${alarms.join(', ') || 'none'}`,
       `${this.failed.length} of ${this.#seeds} histories fail, with ${Math.round(this.#cpuMs / this.#seeds)} ms of CPU each.`,
     ].join('\n');

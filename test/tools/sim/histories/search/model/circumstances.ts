@@ -60,6 +60,14 @@ export function isUnknown({ message: { tick } }: Duty, phone: Phone, phones: rea
   );
 }
 
+/** Whether this is the only device of the author's friend, and had removed the others before the line was written. */
+export function inherits({ ledger, message: { tick } }: Duty, [, friend]: Way, phone: Phone): boolean {
+  const isRemoved = ({ removedAt = Infinity }: Phone): boolean => removedAt < tick;
+  // Otherwise the author's relay may lack the news, and take the line for the removed device.
+  const hasNews = ledger.settings.noOutbox === true || ledger.relayChangedAt === 0;
+  return phone.person === friend && hasNews && ledger.phonesOf(friend).every((one) => one === phone || isRemoved(one));
+}
+
 /** Whether the user has written to this item or conversation between the backup and the restore. */
 export function isLaterThanBackup(
   { ledger, since, message, promise }: Duty,

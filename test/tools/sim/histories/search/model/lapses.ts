@@ -20,6 +20,8 @@ interface Lapse extends Violation {
   readonly isNewcomer?: boolean;
   /** The message has used up one of the count of `Missed`. */
   readonly isCounted?: boolean;
+  /** The device uploads to a chain of a group, or a body. */
+  readonly isPut?: boolean;
 }
 
 interface LapseExcuse extends Classified {
@@ -166,13 +168,13 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     applies: ({ settings }, { message, sender }) => settings.pass !== undefined && message?.by === sender,
   },
   'body-lost': {
-    class: 'limit',
+    class: 'fault',
     manual: "A relay can lack the content of a large message although the sender's status has allowed closing",
     promises: ['closing'],
     applies: (ledger, { message }) => message !== undefined && mayLackBody(ledger, message),
   },
   'behind-lost-body': {
-    class: 'limit',
+    class: 'fault',
     manual: "A relay can lack the content of a large message although the sender's status has allowed closing",
     promises: ['closing'],
     applies: (ledger, { phone, message }) =>
@@ -211,6 +213,15 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
         message.atMs > atMs + ITEM_LIFE_MS - DAY &&
         ledger.versions(key).some((one) => one.kind === 'withdrawal' && one.tick > tick)
       );
+    },
+  },
+  'forked-map': {
+    class: 'fault',
+    manual: 'One of your linked devices returns to an earlier copy of its directory',
+    promises: ['rests'],
+    applies({ living }, { phone, isPut = false }) {
+      const own = living.filter(({ person }) => person === phone.person);
+      return isPut && own.length > 1 && own.some(({ rolledBackAt }) => rolledBackAt > 0);
     },
   },
   'introduces-in-vain': {
@@ -334,6 +345,32 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       const { unconfirmed } = phone.screen.status;
       const held = messages.filter(({ holders }) => [...holders.keys()].at(-1) === phone);
       return pass !== undefined && unconfirmed > 0 && unconfirmed <= held.length - MAX_MAILED;
+    },
+  },
+  'awaits-answer': {
+    class: 'inherent',
+    isTold: true,
+    manual: 'Nothing is sent until `tell` admits the pal',
+    promises: ['confirmed'],
+    applies({ messages }, { phone }) {
+      const hasAnswered = (friend: Phone): boolean =>
+        phone.reports.some(({ name, peer }) => name === 'pal-added' && peer?.person === friend.person);
+      const lines = messages.filter(({ kind, by, holders }) => kind === 'line' && by === phone && holders.size === 1);
+      return (
+        phone.screen.status.unconfirmed <= lines.length &&
+        phone.policy.friends.some((one) => one.person !== phone.person && !hasAnswered(one))
+      );
+    },
+  },
+  'mailbox-full-of-replies': {
+    class: 'limit',
+    isTold: true,
+    manual: 'An own reply has a `state`: `waiting`, `left` or `failed`.',
+    promises: ['confirmed'],
+    applies({ settings: { direct, MAX_MAILED = Infinity } }, { phone }) {
+      const { replies, status } = phone.screen;
+      const count = (state: string): number => replies.filter((one) => one.state === state).length;
+      return direct === true && count('left') >= MAX_MAILED && status.unconfirmed <= count('waiting');
     },
   },
   'syncs-unanswered': {

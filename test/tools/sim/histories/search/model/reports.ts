@@ -14,6 +14,7 @@ export type Cause =
   | 'dropped'
   | 'outbox-trimmed'
   | 'pal-added'
+  | 'pal-obsolete'
   | 'not-forwarded'
   | 'former-friend'
   | 'friends'
@@ -65,7 +66,9 @@ export function isUnfollowed({ ledger, since, message }: Duty, gap: Gap): boolea
     reader.policies(since.tick).some((one) => !one.friends.includes(writer) || devicesIn(one, reader) > MAX_FOLLOWED);
   // A new device asks for friendship in its outbox, and any reader for an initial sync.
   if (to.bornAt > ledger.beganAt && !haveMet(gap, 0, hadAt) && leavesOut(from, to, to.bornAt)) return true;
-  if (message.kind === 'line') return !haveMet(gap, hadAt) && leavesOut(to, from);
+  // A link brings only what is still in the log.
+  const hasLeftLog = reportsOn(message, to, ['overtaken']).some(({ peer }) => peer === from);
+  if (message.kind === 'line') return (hasLeftLog || !haveMet(gap, hadAt)) && leavesOut(to, from);
   const isStranger = !from.policies(0).some(({ friends }) => friends.includes(to));
   return leavesOut(to, from) || ((isStranger || /item|entry/.test(message.kind)) && leavesOut(from, to));
 }
@@ -110,6 +113,10 @@ function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
   const about = (other: Phone, reports: readonly Report[]) => reports.filter(({ peer = other }) => peer === other);
   const holders = endsOf(duty, gaps).filter((phone) => message.holders.has(phone) || !isFlood(duty));
   return [
+    // These come first, since the other reports can also count a message of a known mark.
+    ...[reader, ...holders].flatMap((phone) =>
+      mayBeUnknown(duty) ? reportsOn(message, phone, ['quarantine-full']) : [],
+    ),
     ...(message.kind === 'reply' ? endsOf(duty, gaps).flatMap((phone) => reportsOn(message, phone, MISSED_REPLY)) : []),
     ...gaps.flatMap(({ from, to }) => [
       ...about(from, reportsOn(message, to, MISSED_RUMOR, message.holders.get(from))),
@@ -117,9 +124,6 @@ function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
       ...about(to, isFlood(duty) ? [] : reportsOn(message, from, ['peer-queue'])),
     ]),
     ...[reader, ...holders].flatMap((phone) => reportsOn(message, phone, ['lagged', 'poison'])),
-    ...[reader, ...holders].flatMap((phone) =>
-      mayBeUnknown(duty) ? reportsOn(message, phone, ['quarantine-full']) : [],
-    ),
     ...reportsOn(message, message.by, ['operator-dropped']),
   ];
 }

@@ -18,7 +18,7 @@ export function checkDelivery(
   ledger.holds(reader, message);
   ledger.port.log(text);
   if (reader.isLost) return;
-  if (message.kind !== 'item' && (isAgain || reader === by))
+  if (message.kind !== 'item' && (isAgain || (reader === by && !reader.handled.has(message))))
     judgeLapse(ledger, { promise: 'once', text, phone: reader, message });
   if (!unsigned && !pass && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))
     ledger.broke('audience', `${text}, despite a block`);
@@ -43,6 +43,9 @@ export function checkDelivery(
 /** A line that the same friend has had later, and has brought sooner. */
 function overtaker(reader: Phone, message: Message, src: Phone): Message | undefined {
   const placeOf = ({ holders }: Message): number => holders.get(src) ?? NaN;
+  // A line can be on the friend's disk while it waits outside the log.
+  const wasHandledFirst = (other: Message): boolean =>
+    src.handled.has(message) && [...src.handled.keys()].find((one) => one === other || one === message) === other;
   if (message.mark !== 'line') return undefined;
   for (const [other, from] of reader.handled)
     if (
@@ -50,7 +53,8 @@ function overtaker(reader: Phone, message: Message, src: Phone): Message | undef
       other.mark === 'line' &&
       other.by === message.by &&
       other.number > message.number &&
-      placeOf(other) > placeOf(message)
+      placeOf(other) > placeOf(message) &&
+      !wasHandledFirst(other)
     )
       return other;
   return undefined;

@@ -4,6 +4,7 @@ import type { Duty } from './gaps.ts';
 import type { Ledger, Message } from './ledger.ts';
 import type { Phone, Report } from './phone.ts';
 import { admits, type Way } from './reach.ts';
+import { isCounted } from './reports.ts';
 
 /** The audit sees no stem, and a device can report only while it has its disk. */
 export const isAudited = ({ ledger, message: { by, tick } }: Duty): boolean =>
@@ -16,7 +17,13 @@ export function lacksCount(duty: Duty, way: Way): boolean {
   if (message.kind !== 'line' || friend === undefined || !isAudited(duty)) return false;
   if (isStranded(duty, way, message.tick)) return false;
   const hasArrived = [...message.holders.keys()].some(({ person }) => person === friend);
-  return !hasArrived && message.by.policies(message.tick).some((policy) => !admits(policy, 'tell', friend, message));
+  // It may have left the log before the bar.
+  const wasMissed = duty.ledger.phonesOf(friend).some((phone) => isCounted(duty, phone, ['left-log'], message.by));
+  return (
+    !hasArrived &&
+    !wasMissed &&
+    message.by.policies(message.tick).some((policy) => !admits(policy, 'tell', friend, message))
+  );
 }
 
 /** Whether the author's device has counted messages that miss the first friend on the way. */

@@ -50,6 +50,8 @@ export const LAST_SETTINGS = {
   itemHours: { percent: 12, values: [18], excludes: ['pass', 'maxHeld'] },
   /** A user writes a line in the same turn as a change of trust, or as the start of a new device. */
   saysAtOnce: { percent: 40, values: ON },
+  /** In place of an invite, two strangers add each other by their ids, each at a visit of their own. */
+  addsById: { percent: 40, values: ON },
   /** A phone that was lost turns up again after its removal. */
   lostReturns: { percent: 35, values: ON },
 } as const satisfies Record<string, Choice>;

@@ -3,6 +3,7 @@ import { save, type Agent } from '../../../../../../src/base/agent.ts';
 import { Disk } from '../../machine/disk.ts';
 import { machine } from '../../machine/machine.ts';
 import type { Step } from '../history.ts';
+import { checkRestoredTrust } from '../model/duties.ts';
 import { Device } from './device.ts';
 import { sayAtOnce } from './message-actions.ts';
 import { STAY_MS } from './world.ts';
@@ -45,6 +46,8 @@ export async function restore(device: Device): Promise<unknown> {
   phone.successor = next.phone;
   next.phone.backedUpAt = backup.tick;
   await next.open({ backup: backup.file });
+  next.lookAtPolicy();
+  if (world.devicesOf(phone.person).length === 1) checkRestoredTrust(world.ledger, next.phone);
   await sayAtOnce(next);
   return remove(next, device);
 }

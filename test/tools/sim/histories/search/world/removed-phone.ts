@@ -1,11 +1,10 @@
 /** A user finds the phone that she has removed, once all her friends know of that, and writes on it. */
-import { isQuietStranded } from '../../../../../../src/base/stranded-event.ts';
 import { machine } from '../../machine/machine.ts';
 import { textOf } from './app.ts';
 import { Device } from './device.ts';
 import { STAY_MS, type World } from './world.ts';
 
-/** The call must fail, or the line must arrive, wait, or be reported. */
+/** The call must fail. */
 export async function writeOnRemovedPhone(world: World): Promise<void> {
   const { ledger } = world;
   const device = world.computers.filter((one) => one instanceof Device).find(({ phone }) => phone.removedAt);
@@ -20,10 +19,5 @@ export async function writeOnRemovedPhone(world: World): Promise<void> {
   const line = ledger.write(phone, { kind: 'line', mark: 'line' });
   const publishing = device.call(device.app.publish('line', { text: textOf(line.number) }));
   const isRefused = (await publishing.catch(() => undefined)) === undefined;
-  await machine.time.pass(STAY_MS);
-  const isTold = phone.reports.some(
-    ({ tick, name, code }) => tick > line.tick && name === 'stranded' && !isQuietStranded({ name, value: code }),
-  );
-  if (!isRefused && !isTold && line.holders.size === 1 && device.mayClose)
-    ledger.broke('accounted', `the removed ${phone.name} says that ${line.name} has left`);
+  if (!isRefused) ledger.broke('accounted', `the removed ${phone.name} publishes ${line.name}`);
 }

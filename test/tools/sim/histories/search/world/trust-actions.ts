@@ -64,7 +64,18 @@ export async function invite(device: Device): Promise<unknown> {
     person === phone.person ||
     world.ledger.choices.some(({ by, whom }) => by.person === phone.person && whom === person);
   const guest = world.devices.find((other) => !isKnown(other));
+  if (guest !== undefined && world.settings.addsById) return addEachOther(device, guest);
   return guest !== undefined && device.node.addresses.length > 0 && befriend(device, guest);
+}
+
+async function addEachOther(device: Device, guest: Device): Promise<unknown> {
+  const add = (by: Device, { id, phone }: Device): Promise<unknown> =>
+    toggle(by, { do: 'part', by: by.phone.person, whom: phone.person }, 'friends', [id], () => by.node.pals.meet(id));
+  if (guest.phone.policy.friends.includes(device.phone)) return false;
+  await guest.open();
+  await add(guest, device);
+  await guest.stop();
+  return add(device, guest);
 }
 
 export async function befriend(inviter: Device, guest: Device): Promise<void> {

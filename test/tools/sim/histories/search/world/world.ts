@@ -4,7 +4,7 @@ import { machine } from '../../machine/machine.ts';
 import { MINUTE, SECOND, type History, type Person } from '../history.ts';
 import { Ledger } from '../model/ledger.ts';
 import type { Phone } from '../model/phone.ts';
-import { mustLink } from '../model/reach.ts';
+import { lackAddresses, mustLink } from '../model/reach.ts';
 import { Killed, type Computer } from './computer.ts';
 import { Device } from './device.ts';
 import { Relay } from './relay.ts';
@@ -80,7 +80,9 @@ export class World {
     for (const device of devices) await device.open();
     await machine.time.pass(ms);
     for (const one of devices)
-      for (const other of devices.filter(({ phone }) => mustLink(one.phone, phone)))
+      for (const other of devices.filter(
+        ({ phone }) => mustLink(one.phone, phone) && !lackAddresses(ledger, one.phone, phone),
+      ))
         if (!(await this.until(() => one.node.peers.includes(other.id), MINUTE)))
           ledger.broke('links', `${one.name} and ${other.name} are online, and get no link`);
     for (const device of devices) {
