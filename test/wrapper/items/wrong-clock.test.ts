@@ -90,19 +90,22 @@ test('a handshake with a clock that is hours ahead deletes neither an item nor a
 test.each([
   ['was hours ahead', 20 / 24, ['unconfirmed-clock']],
   ['is right', 0, []],
-])('expired items that found no room are reported only if they were live: the clock %s', async (_, aheadDays, codes) => {
-  const { town, ann } = await Correspondents.meet();
-  const setup = { ...ann.setup, node: { ...ann.setup.node, limits: { maxSavedBytes: 131_072 } } };
-  const clock = { now: () => town.clock.now() + aheadDays * DAY_MS, after: town.clock.after.bind(town.clock) };
-  ann.setup = setup;
-  await town.visit(ann, () => ann.post('photo', 'x'.repeat(40_000)));
-  await town.skipDays(30.3 - aheadDays);
-  ann.setup = { ...setup, node: { ...setup.node, clock } };
-  await town.visit(ann, () => expect(ann.shown).toEqual([]));
-  ann.setup = setup;
-  await town.visit(ann, () => expect(ann.shown).toEqual([]));
-  expect(ann.events.flatMap(({ name, value }) => (name === 'evicted' ? value : []))).toEqual(codes);
-});
+])(
+  'expired items that found no room are reported only if they were live: the clock %s',
+  async (_, aheadDays, codes) => {
+    const { town, ann } = await Correspondents.meet();
+    const setup = { ...ann.setup, node: { ...ann.setup.node, limits: { maxSavedBytes: 131_072 } } };
+    const clock = { now: () => town.clock.now() + aheadDays * DAY_MS, after: town.clock.after.bind(town.clock) };
+    ann.setup = setup;
+    await town.visit(ann, () => ann.post('photo', 'x'.repeat(40_000)));
+    await town.skipDays(30.3 - aheadDays);
+    ann.setup = { ...setup, node: { ...setup.node, clock } };
+    await town.visit(ann, () => expect(ann.shown).toEqual([]));
+    ann.setup = setup;
+    await town.visit(ann, () => expect(ann.shown).toEqual([]));
+    expect(ann.events.flatMap(({ name, value }) => (name === 'evicted' ? value : []))).toEqual(codes);
+  },
+);
 
 test('the seen-set outlasts many such starts', async () => {
   const { town, bob } = await Correspondents.meet();
