@@ -44,11 +44,12 @@ test('the update reads the withdrawals again that `hear` has kept from being car
   await town.visit(cat, () => expect(cat.shown).toEqual([]));
 });
 
-test('under `accept`, the update shows an earlier item, and reports that it has gone no further', async () => {
+test('under `accept`, the update shows an earlier item, reports that it was held up, and offers it', async () => {
   const { town, bob, cat } = await withOutdatedBob({ accept: () => true });
   bob.setup = { ...bob.setup, marks };
-  await town.visit(bob, () => expect(bob.shown).toEqual(['tent']));
   await town.visit(cat, () => expect(cat.shown).toEqual([]));
+  await town.visit(bob, () => expect(bob.shown).toEqual(['tent']));
+  await town.visit(cat, () => expect(cat.shown).toEqual(['tent']));
   expect(bob.events.filter(({ name }) => name === 'dropped')).toMatchObject([
     { value: 'not-forwarded', method: 'offer' },
   ]);
