@@ -32,5 +32,4 @@ test.each([FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH])(
     });
     expect(events.filter((event) => 'reason' in event && event.reason.startsWith('bad-'))).toEqual([]);
   },
-  60_000,
 );

@@ -51,7 +51,7 @@ test('a reader on 0.9 gets a line that had a placeholder at a full relay, in its
   const reader = await come(old, bob.place);
   await until(() => reader.lines().length === LINES.length);
   expect(reader.lines()).toEqual(LINES);
-}, 60_000);
+});
 
 test('a removed phone on 0.9 takes the notice of its removal, and its successor goes on', async () => {
   const { old, come } = await town(2 ** 24);
@@ -71,4 +71,4 @@ test('a removed phone on 0.9 takes the notice of its removal, and its successor 
   await (await come(today, phone.place)).app.publish('line', 'from the next');
   await until(() => bob.lines().length > 0);
   expect(bob.lines()).toEqual(['from the next']);
-}, 60_000);
+});

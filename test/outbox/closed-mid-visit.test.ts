@@ -55,5 +55,4 @@ test.each(['usual', 'restored'] as const)(
     }
     expect(number).toBeGreaterThan(5);
   },
-  120_000,
 );

@@ -50,11 +50,11 @@ test('a block survives through a relay of 0.9, and reaches a laptop of 0.9, whic
   await phone.post('saw');
   await bob.shows('saw');
   expect(laptop.node.pals.blocked()).toEqual([cat.node.id]);
-}, 60_000);
+});
 
 test('records of 0.9 bring their items, and the app is told that its trust is old', async () => {
   const { options, backup } = await afterBlock('0.9');
   const phone = await start(today, { ...options, backup });
   await phone.shows('tent');
   expect(phone.gaps).toContain('old-trust');
-}, 60_000);
+});
