@@ -3,6 +3,7 @@
  * their JavaScript engine does not know, and also zero-width joiners, which occur in many names. The result is the same
  * on every engine.
  */
+import { partitionPoint } from '../base/util/partition-point.ts';
 
 /**
  * The visible characters of Unicode 10, which predates every JavaScript engine that runs hearsay. Each range is a pair
@@ -53,12 +54,7 @@ export function v1NameOf(name: string, fallback: string): string {
 
 function isKnown(point: number): boolean {
   known ??= ends();
-  let [low, high] = [0, known.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (known[middle]! < point) low = middle + 1;
-    else high = middle;
-  }
+  const low = partitionPoint(known, (end) => end < point);
   // An odd index means that the code point is inside a range or at its end. Otherwise it must be a range's start.
   return low % 2 === 1 || known[low] === point;
 }

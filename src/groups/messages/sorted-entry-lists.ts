@@ -1,4 +1,5 @@
 /** Binary search and merging for lists of one author's entries, sorted by number. Sans-I/O. */
+import { partitionPoint } from '../../base/util/partition-point.ts';
 
 interface Numbered {
   readonly number: number;
@@ -6,19 +7,14 @@ interface Numbered {
 
 /** The index of the first entry from this number on. Takes constant time if no later number is missing. */
 export function lowerBound(entries: readonly Numbered[], number: number): number {
-  let high = entries.length;
+  const high = entries.length;
   if (high === 0) return 0;
   const last = entries[high - 1]!.number;
   if (!(last >= number)) return high;
   // Numbers rise by at least 1, which bounds the distance from the end.
-  let low = Math.max(0, high - 1 - Math.floor(last - number));
+  const low = Math.max(0, high - 1 - Math.floor(last - number));
   if (entries[low]!.number >= number) return low;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (entries[middle]!.number < number) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(entries, (entry) => entry.number < number, low, high);
 }
 
 export function withNumber<E extends Numbered>(entries: readonly E[], number: number): E | undefined {
