@@ -33,6 +33,22 @@ export type PayloadReason =
 export type DecodedPayload =
   { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: PayloadReason };
 
+/**
+ * What V8 takes beyond the content, at most: for a list, a map or a byte string, for an item of a list, and for an
+ * entry of a map with its key. Measured on Node 20.
+ */
+const HEAP_BYTES = { object: 200, item: 32, entry: 160 } as const;
+/** An object, since a variable would allocate for each sum beyond the small integers. */
+const meter = { heapBytes: 0 };
+
+/**
+ * A running total of the heap that decoded payloads have taken beyond their content. One byte can take 200, so no
+ * bound on encoded bytes limits it. The difference across a call measures all that the call decodes, at any nesting.
+ */
+export function decodedHeapBytes(): number {
+  return meter.heapBytes;
+}
+
 /** Decodes a payload. Never throws. Takes time and memory linear in the length. */
 export function decodePayload(bytes: Uint8Array): DecodedPayload {
   const reader = new PayloadReader(bytes);
@@ -73,6 +89,10 @@ const SHORT_BYTES = 32;
 /** A cache of decoded CBOR map keys, since an app's objects repeat the same few field names. */
 const keys = /* @__PURE__ */ new Utf8DecodeCache(decodeText);
 
+const DIGIT_NINE = 0x39;
+/** The highest index. Its key sorts after that of every other index, so no map has it when its first far one comes. */
+const HIGH_INDEX = 2 ** 32 - 2;
+
 /** The least argument that needs 1, 2, 4 or 8 bytes. Smaller ones have a shorter form. */
 const LEAST_ARGUMENT = [24, 2 ** 8, 2 ** 16, 2 ** 32] as const;
 
@@ -87,6 +107,7 @@ class PayloadReader {
   #dataView: DataView | undefined;
   readonly #makesViews: boolean;
   #at = 0;
+  #heapBytes = 0;
 
   constructor(bytes: Uint8Array, makesViews = false) {
     this.#bytes = bytes;
@@ -100,6 +121,7 @@ class PayloadReader {
 
   whole(): unknown {
     const value = this.#item(0);
+    meter.heapBytes += this.#heapBytes;
     return value !== undefined && this.#left() > 0 ? this.#fail('trailing-bytes') : value;
   }
 
@@ -118,8 +140,9 @@ class PayloadReader {
     // Each item takes at least one byte, and each map entry two.
     if (argument > (major === MAJOR.map ? this.#left() / 2 : this.#left())) return this.#fail('claims-too-much');
     const length = Number(argument);
-    if (major === MAJOR.bytes) return this.#byteString(length);
     if (major === MAJOR.text) return this.#text(length);
+    this.#heapBytes += HEAP_BYTES.object;
+    if (major === MAJOR.bytes) return this.#byteString(length);
     if (depth === MAX_DEPTH) return this.#fail('too-deep');
     return major === MAJOR.array ? this.#array(length, depth + 1) : this.#map(length, depth + 1);
   }
@@ -163,6 +186,7 @@ class PayloadReader {
 
   #array(count: number, depth: number): unknown[] | undefined {
     const items: unknown[] = [];
+    this.#heapBytes += count * HEAP_BYTES.item;
     for (let i = 0; i < count; i += 1) {
       const item = this.#item(depth);
       if (item === undefined) return undefined;
@@ -175,6 +199,8 @@ class PayloadReader {
     const map: Record<string, unknown> = {};
     let lastStart = 0;
     let lastEnd = 0;
+    let isHashed = false;
+    this.#heapBytes += count * HEAP_BYTES.entry;
     for (let i = 0; i < count; i += 1) {
       const start = this.#at;
       const key = this.#key();
@@ -185,6 +211,7 @@ class PayloadReader {
       lastEnd = this.#at;
       const value = this.#item(depth);
       if (value === undefined) return undefined;
+      isHashed ||= isFarIndex(key, count) && hashIndexes(map);
       // Defines an own property, even if Object.prototype has a setter of that name.
       if (key in map) Object.defineProperty(map, key, { value, writable: true, enumerable: true, configurable: true });
       else map[key] = value;
@@ -273,6 +300,17 @@ class PayloadReader {
     this.reason = reason;
     return undefined;
   }
+}
+
+/** Whether V8 would leave many more holes before this key than the map has entries: `{ 999: 0 }` would take 12 kB. */
+function isFarIndex(key: string, count: number): boolean {
+  return key.charCodeAt(0) <= DIGIT_NINE && Number(key) > 2 * count;
+}
+
+/** Once an object has had so high an index, V8 keeps its indexes in a hash table for good. */
+function hashIndexes(map: Record<string, unknown>): boolean {
+  map[HIGH_INDEX] = null;
+  return Reflect.deleteProperty(map, HIGH_INDEX);
 }
 
 function isSized(major: number): boolean {

@@ -379,3 +379,13 @@ function caught(act: () => unknown): HearsayError {
   }
   throw new Error('Expected a HearsayError.');
 }
+
+test.each([
+  { keys: ['999'] },
+  { keys: ['', '1', '7.5', '999', 'a'] },
+  { keys: ['999', '4294967294', '4294967295'] },
+  { keys: ['4294967294', 'a longer key'] },
+])('a map with the keys $keys arrives with those alone', ({ keys }) => {
+  const map = Object.fromEntries(keys.map((key, i) => [key, i]));
+  expect(dataIn(encodePayload(map))).toStrictEqual(map);
+});

@@ -113,6 +113,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'rebuilder MAX_TAIL_BYTES',
     'rumor-format MAX_KNOWN',
     'rumor-log MAX_LOADED',
+    'rumor-table MAX_PARSED_BYTES',
     'seen-set MAX_SEARCHED',
     'segments MAX_DECODED',
     'sender-hash-tags MAX_KNOWN',

@@ -1,0 +1,60 @@
+import { expect, test } from '@jest/globals';
+import { dataIn, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
+import { RumorTable } from '../../../src/runtime/exchange/rumor-table.ts';
+import { idOf, settle, TestPeer } from './support/pair.ts';
+
+/** A table after two rounds, of which the second has skipped every fourth slot. @returns its numbers, too */
+function withRetained(capacity: number): readonly [RumorTable<never>, readonly number[]] {
+  const table = new RumorTable<never>(capacity, [1, 3]);
+  for (let number = 1; number <= 2 * capacity; number += 1) {
+    table.next();
+    if (number > capacity && number % 4 === 0) table.retain(number);
+    else table.put(number, idOf(`rumor ${number}`), 0, 1, 0, 0, 0);
+  }
+  return [table, [...table.numbers].sort((a, b) => a - b)];
+}
+
+function scan(table: RumorTable<never>): readonly number[] {
+  const found: number[] = [];
+  for (let number = table.from(1); number <= table.last; number = table.from(number + 1)) found.push(number);
+  return found;
+}
+
+test('a scan finds the retained rumors first, and skips those that were dropped', () => {
+  const [table, numbers] = withRetained(64);
+  expect(scan(table)).toEqual(numbers);
+  const dropped = [4, 32, 64, 65];
+  for (const number of dropped) table.drop(table.slotOf(number));
+  expect([scan(table), table.retainedCount]).toEqual([numbers.filter((one) => !dropped.includes(one)), 13]);
+});
+
+/** A peer whose rumors take 14 MB each when they are parsed, so that two fit the cache. */
+class DensePeer extends TestPeer {
+  static readonly #PAYLOAD = encodePayload(
+    Array.from({ length: 60_000 }, () => []),
+    Infinity,
+  );
+  reads = 0;
+
+  override read(...record: Parameters<TestPeer['read']>): ReturnType<TestPeer['read']> {
+    const rumor = super.read(...record);
+    this.reads += 1;
+    if (rumor?.text.startsWith('dense') === true) dataIn(DensePeer.#PAYLOAD);
+    return rumor;
+  }
+}
+
+test.each([
+  { kind: 'plain', again: 0 },
+  { kind: 'dense', again: 3 },
+])('of five $kind rumors that wait for the app, $again are parsed again at their turn', ({ kind, again }) => {
+  const [ann, bob] = [new TestPeer('ann'), new DensePeer('bob')];
+  ann.link(bob);
+  for (const round of [1, 2]) {
+    const texts = [1, 2, 3, 4, 5].map((number) => `${kind} ${round} ${number}`);
+    bob.reads = 0;
+    for (const text of texts) ann.publish(text);
+    settle(ann, bob);
+    expect([bob.heard.splice(0), bob.reads - texts.length]).toEqual([texts, again]);
+  }
+});
