@@ -11,6 +11,7 @@
  * Numbers have the byte order of the machine. A machine with the other byte order reads a capacity that does not match
  * the checkpoint's size, and skips the checkpoint. Sans-I/O.
  */
+import { partitionPoint } from '../../base/util/partition-point.ts';
 import { concat } from '../../base/util/concat.ts';
 import type { TableImage } from './rumor-table.ts';
 
@@ -84,11 +85,6 @@ export function decodeCheckpoint(bytes: Uint8Array, maxCapacity: number): Checkp
  * @param spans sorted by position
  */
 export function isWithin(spans: readonly Span[], position: number): boolean {
-  let [low, high] = [0, spans.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (spans[middle]!.position <= position) low = middle + 1;
-    else high = middle;
-  }
-  return low > 0 && position < spans[low - 1]!.position + spans[low - 1]!.length;
+  const span = spans[partitionPoint(spans, (one) => one.position <= position) - 1];
+  return span !== undefined && position < span.position + span.length;
 }

@@ -1,4 +1,5 @@
 /** The sorted items of one mark. A change copies the list, but looks only at the items that have changed. */
+import { partitionPoint } from '../../base/util/partition-point.ts';
 import type { Item } from '../../marks/item-types.ts';
 
 export class ItemList {
@@ -52,11 +53,5 @@ function merged(many: readonly Item[], few: readonly Item[]): Item[] {
 }
 
 function placeOf(item: Item, list: readonly Item[]): number {
-  let [low, high] = [0, list.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (byAge(list[middle] ?? item, item) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(list, (one) => byAge(one, item) < 0);
 }

@@ -1,4 +1,5 @@
 /** A longest increasing subsequence, by patience sorting. */
+import { partitionPoint } from '../../base/util/partition-point.ts';
 
 interface Run<T> {
   readonly item: T;
@@ -10,12 +11,7 @@ export function stayersOf<T>(olds: readonly T[], pairs: readonly (T | undefined)
   const [places, ends, staying] = [new Map(olds.map((old, at) => [old, at])), [] as Run<T>[], new Set<T>()];
   for (const item of pairs) {
     if (item === undefined) continue;
-    let [low, high] = [0, ends.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (places.get(ends[middle]!.item)! < places.get(item)!) low = middle + 1;
-      else high = middle;
-    }
+    const low = partitionPoint(ends, (end) => places.get(end.item)! < places.get(item)!);
     ends[low] = { item, before: ends[low - 1] };
   }
   for (let run = ends.at(-1); run !== undefined; run = run.before) staying.add(run.item);

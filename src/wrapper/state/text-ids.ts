@@ -2,6 +2,7 @@
  * The ids of a string's UTF-16 code units, for the steps `type` and `cut`. Steps apply in the log's order, so inserting
  * right after the anchor gives the order of RGA (Roh et al., 2011), and nothing waits for an earlier step.
  */
+import { partitionPoint } from '../../base/util/partition-point.ts';
 import { hash } from '../layer/values.ts';
 
 /** Finding an offset scans the blocks, and then the runs of one (our choice). */
@@ -273,11 +274,5 @@ function leadsTo(run: Run, name: string, from: number): boolean {
 
 /** The first run that ends after a number. */
 function indexIn(named: readonly Run[], number: number): number {
-  let [low, high] = [0, named.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (named[middle]!.from + named[middle]!.length <= number) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(named, ({ from, length }) => from + length <= number);
 }
