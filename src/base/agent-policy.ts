@@ -20,6 +20,8 @@ export interface Trust {
   isCutOff?(): boolean;
   /** @internal The present devices of the friend who has removed this one. */
   successorsOf?(peer: PeerId): readonly PeerId[] | undefined;
+  /** @internal Whether a friend has restored this device from a backup. */
+  isRestored?(peer: PeerId): boolean;
   /** @internal Set on a device from a backup. */
   restore?(): RestoreKind | undefined;
   /** @internal When the user last unblocked this device, or else anybody, in ms. It rises with each unblock. */
