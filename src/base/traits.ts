@@ -1,6 +1,6 @@
 /**
- * What `withGossip` tells the host about an agent. No member is optional, so a new trait does not compile until each
- * kind of agent has a value for it. wrapper-host.ts has the other direction.
+ * What `withGossip` and the pals agent tell the host about an agent. No member is optional, so a new trait does not
+ * compile until each kind of agent has a value for it. wrapper-host.ts has the other direction.
  */
 import type { Agent, Bowl, Mark, MarkedData } from './agent.ts';
 
@@ -31,6 +31,8 @@ export interface Traits {
   readonly answersWatches: boolean;
   /** It has no `onAgent`, so messages reach the app only through `received$`. */
   readonly isHandlerless: boolean;
+  /** Whether a poke may give somebody access to the apps' messages. Their earlier calls are then handled first. */
+  readonly admitsReader: (command: MarkedData) => boolean;
 }
 
 export interface AgentWithTraits extends Agent {
@@ -52,6 +54,7 @@ export const PLAIN_TRAITS: Traits = {
   parts: undefined,
   answersWatches: false,
   isHandlerless: false,
+  admitsReader: () => false,
 };
 
 export function traitsOf(agent: Agent): Traits {
