@@ -11,3 +11,14 @@ test("an own call runs in its caller's async context, and a friend's message in 
     received$: ['the start'],
   });
 });
+
+test("`enterWith` for one message reaches no other, and a call's async resource ends", async () => {
+  expect(await spawnFixture('wrapper/fixtures/entered-context', []).next()).toEqual({
+    accept: ['the start'],
+    listener: ['the start'],
+    received$: ['the start'],
+    batched: ['the start'],
+    held: ['the start'],
+    keepsResources: false,
+  });
+});

@@ -105,6 +105,5 @@ export function onPageHide(_run: () => void): () => void {
 
 /** Captures the present async context, to run an app's code in it later. */
 export function asyncContext(): AsyncContext {
-  // Nothing destroys it. Without the option, a process with a tracer would watch for its garbage collection.
-  return new AsyncResource('hearsay', { requireManualDestroy: true });
+  return new AsyncResource('hearsay');
 }
