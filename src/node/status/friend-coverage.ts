@@ -7,7 +7,7 @@ import type { CorePort, GroupsPart } from '../groups-part.ts';
 import type { GossipStatus } from './status-stream.ts';
 
 type FriendCoveragePort = Pick<CorePort, 'events' | 'host'>;
-type Devices = Pick<GroupsPart, 'gestures' | 'isOurs' | 'backups' | 'personOf' | 'isCutOff'>;
+type Devices = Pick<GroupsPart, 'gestures' | 'isOurs' | 'isOursInGroup' | 'backups' | 'personOf' | 'isCutOff'>;
 
 const WARNED_DEVICES = 0.8 * MAX_FRIEND_DEVICES;
 
@@ -39,7 +39,10 @@ export class FriendCoverage {
     const unanswered = [...leftOut, ...(doubtful ?? []), ...(unaware ?? [])];
     const unansweredBy = [...new Set(unanswered.map((device) => this.#devices.personOf(device) ?? device))];
     const reachesNobody =
-      leftOut.length > 0 && leftOut.length >= [...this.#targets].filter((pal) => !this.#devices.isOurs(pal)).length;
+      leftOut.length > 0 &&
+      leftOut.length >=
+        [...this.#targets].filter((pal) => !this.#devices.isOurs(pal) && this.#devices.isOursInGroup?.(pal) !== true)
+          .length;
     return {
       ...(this.#targets.size > MAX_FRIEND_DEVICES && { needsMeeting: true }),
       ...(unanswered.length > 0 && { unanswered: unanswered.length, unansweredBy }),

@@ -39,13 +39,13 @@ describe('opening a link', () => {
     expect([again.me, again.texts]).toMatchObject([{ id: ann.me.id, name: 'Anna', role: 'owner' }, ['milk']]);
   });
 
-  test('the holder of a link gets no trust outside the group, and a device that the user invited keeps it', async () => {
+  test('neither the holder of a link nor a device that the user invited gets trust outside the group', async () => {
     const family = await Family.start();
     const ann = await family.ann();
     const tablet = await family.opener(await family.until(ann.board.invite({ device: true })), { name: 'Ann' });
     const holder = await family.opener(await ann.invite(ann.me));
     await family.pass();
-    expect([ann.isOurs(tablet), ann.isOurs(holder), holder.isOurs(ann)]).toEqual([true, false, false]);
+    expect([ann.isOurs(tablet), ann.isOurs(holder), holder.isOurs(ann)]).toEqual([false, false, false]);
     expect(ann.me.devices).toContain(holder.node.id);
   });
 
