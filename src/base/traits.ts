@@ -31,6 +31,8 @@ export interface Traits {
   readonly answersWatches: boolean;
   /** It has no `onAgent`, so messages reach the app only through `received$`. */
   readonly isHandlerless: boolean;
+  /** Sees each poke of the app's handle during the call, before it waits in the queue. Never throws. */
+  readonly noteCall: (command: MarkedData) => void;
   /** Whether a poke may give somebody access to the apps' messages. Their earlier calls are then handled first. */
   readonly admitsReader: (command: MarkedData) => boolean;
 }
@@ -54,6 +56,7 @@ export const PLAIN_TRAITS: Traits = {
   parts: undefined,
   answersWatches: false,
   isHandlerless: false,
+  noteCall: () => undefined,
   admitsReader: () => false,
 };
 

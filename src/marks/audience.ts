@@ -6,9 +6,17 @@ import { MAX_HOPS } from '../base/limits.ts';
 import type { ItemAudience } from './mark-schemas.ts';
 import { isName } from './name-validation.ts';
 import { isPlain, kindOf } from './payload-cbor-encoder.ts';
+import { withDroppedFields } from './with-dropped-fields.ts';
 
 export type Readers = NonNullable<ItemAudience['to']>;
 export type Reader = Readers[number];
+
+/** The arguments of a call beyond those that its event declares. */
+export interface Surplus {
+  readonly values: readonly unknown[];
+  /** The number of declared arguments under `args`, where the data are their list. */
+  readonly arity: number | undefined;
+}
 
 /** With these, an item's secret still fits a lasting poke. */
 export const MAX_READERS = 64;
@@ -31,6 +39,48 @@ export function chooseAudience(
   if (given instanceof Promise) given.catch(() => undefined);
   const rule = `of \`${mark}\` to return { to?, hops? }, with at most ${MAX_READERS} of { label } or { person } in \`to\`, and 1 to 15 hops`;
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', rule, value: kindOf(given) });
+}
+
+/**
+ * Keeps a message that named readers from becoming a broadcast. Call it if `choose` names nobody for `output`.
+ * @param output what the schema has made of `given`
+ * @returns the refusal, if `choose` names readers once it also gets what the schema or the event has dropped
+ */
+export function droppedReaders(
+  mark: Mark,
+  choose: (data: never) => unknown,
+  output: unknown,
+  given: unknown,
+  surplus?: Surplus,
+): HearsayError | undefined {
+  const refusal = (cause: string, value: string): HearsayError =>
+    new HearsayError('HEARSAY_BAD_DATA', {
+      field: 'audience',
+      message: `Nobody gets this \`${mark}\`: ${cause}`,
+      value,
+    });
+  try {
+    const whole = withDroppedFields(output, given);
+    if (whole !== output && namesReaders(choose, [whole]))
+      return refusal('its schema drops the field by which `audience` names the readers. Declare it.', 'dropped-field');
+    if (surplus !== undefined && namesReaders(choose, argumentsWith(whole, surplus)))
+      return refusal(
+        '`audience` names the readers by an argument that the event does not declare. Declare all with `args`.',
+        'dropped-argument',
+      );
+  } catch {
+    // The function is written for the schema's output, which may have another form than the app's data.
+  }
+  return undefined;
+}
+
+function namesReaders(choose: (data: never) => unknown, given: readonly unknown[]): boolean {
+  return (Object(Reflect.apply(choose, undefined, given)) as ItemAudience).to !== undefined;
+}
+
+function argumentsWith(data: unknown, { values, arity }: Surplus): readonly unknown[] {
+  if (arity === undefined || !Array.isArray(data)) return [data, ...values];
+  return [[...Array.from({ length: arity }, (_, at): unknown => data[at]), ...values]];
 }
 
 /**

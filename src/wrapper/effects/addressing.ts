@@ -3,7 +3,7 @@
  * result that could reach anybody else, or miss a named person, throws.
  */
 import type { Unreachable } from '../../base/address-book.ts';
-import type { Bowl, MarkedData } from '../../base/agent.ts';
+import { save, type Bowl, type MarkedData } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isOwnDevice, personOf } from '../../base/own-devices.ts';
@@ -11,8 +11,9 @@ import { hostOf } from '../../base/wrapper-host.ts';
 import { chooseAudience, peopleIn } from '../../marks/audience.ts';
 import { ruleOf, type MarkCodec } from '../../marks/define-marks.ts';
 import type { ItemAudience } from '../../marks/mark-schemas.ts';
-import { validate } from '../../marks/schema-validation.ts';
 import type { GossipConfig } from '../config.ts';
+import { LABELLED_KEYS } from '../saved/reserved-names.ts';
+import { audienceOf, badAudience } from './chosen-audience.ts';
 
 export interface AddressingSettings {
   readonly marks: MarkCodec;
@@ -47,7 +48,7 @@ export function addressOf(
 ): Address | undefined {
   const audience = audienceOf(message, settings.marks);
   if (audience?.to === undefined) return audience;
-  if (config.pass !== false) throw badAudience(message, 'return no `to` under `pass`', 'to');
+  if (config.pass !== false) throw badAudience(message.mark, 'return no `to` under `pass`', 'to');
 
   const { addressBook } = hostOf(bowl);
   const readers = new Set<PeerId>();
@@ -65,29 +66,55 @@ export function addressOf(
 /**
  * Whether one of the messages that `onWatch` returns is for this subscriber. The user's own devices are never readers:
  * they add a hop to what they get, and would pass it to all friends.
+ * @throws HearsayError `HEARSAY_BAD_DATA` if only a label admits the subscriber, and it may be somebody else's
  */
 export function isAnswerFor(subscriber: PeerId, message: MarkedData, marks: MarkCodec, bowl: Bowl): boolean {
   const audience = audienceOf(message, marks);
   if (audience?.to === undefined) return true;
   if (isOwnDevice(subscriber, bowl)) return false;
   const { addressBook } = hostOf(bowl);
-  return (
-    labelsIn(audience).some((label) => bowl.trust?.hasLabel(subscriber, label) === true) ||
-    peopleIn(audience).some((id) => [...addressBook.devicesNamedBy(id)].includes(subscriber))
-  );
+  if (peopleIn(audience).some((id) => [...addressBook.devicesNamedBy(id)].includes(subscriber))) return true;
+  if (!labelsIn(audience).some((label) => bowl.trust?.hasLabel(subscriber, label) === true)) return false;
+  if (!bowl.saved.has(LABELLED_KEYS.of(message.mark))) return true;
+  throw new HearsayError('HEARSAY_BAD_DATA', {
+    field: 'audience',
+    message: `A label admits nobody to an answer under \`${message.mark}\`, since this app has received such a message for somebody else's label. Name people, or use a mark of its own.`,
+    value: 'foreign-label',
+  });
 }
 
-function audienceOf(message: MarkedData, marks: MarkCodec): ItemAudience | undefined {
-  const { mark, data } = message;
+/**
+ * A label means other people at each node, and the agent may save a received message and offer it. So this records the
+ * mark for {@link isAnswerFor}, even if the handler then fails. The form `events` has no answers.
+ */
+export function noteLabelled(received: MarkedData, marks: MarkCodec, bowl: Bowl): void {
+  if (!isAddressable(received, marks)) return;
+  const [host, key] = [hostOf(bowl), LABELLED_KEYS.of(received.mark)];
+  if (host.traits.snapshot !== undefined || bowl.saved.has(key)) return;
+  if (!mayHaveAudience(received, marks, (audience) => labelsIn(audience).length > 0)) return;
+  // A failed write restarts the agent, which then gets the message again.
+  host.commit([save(key, true)])?.catch(() => undefined);
+}
+
+/** Whether a received message may have been for some people alone. */
+export function mayBeAddressed(received: MarkedData, marks: MarkCodec): boolean {
+  return mayHaveAudience(received, marks, ({ to }) => to !== undefined);
+}
+
+function isAddressable({ mark }: MarkedData, marks: MarkCodec): boolean {
   const rule = ruleOf(marks, mark);
-  if (rule?.audience === undefined || rule.key !== undefined) return undefined;
-  const checked = validate(rule.schema, data);
-  if (!checked.ok) throw badAudience(message, 'get data that fit the schema', checked.reason);
-  const { audience, hasUndefinedTo } = chooseAudience(mark, rule.audience, checked.value);
-  if (hasUndefinedTo) throw badAudience(message, 'return a list in `to`, or `{}` for everybody', undefined);
-  if (audience.to !== undefined && audience.hops !== 1)
-    throw badAudience(message, 'return `to` only with one hop, since the mark has no `key`', audience.hops);
-  return audience;
+  return rule?.audience !== undefined && rule.key === undefined;
+}
+
+/** The function may need state that only the sender has, so its failure rules nothing out. */
+function mayHaveAudience(received: MarkedData, marks: MarkCodec, holds: (audience: ItemAudience) => boolean): boolean {
+  const choose = ruleOf(marks, received.mark)?.audience;
+  if (choose === undefined || !isAddressable(received, marks)) return false;
+  try {
+    return holds(chooseAudience(received.mark, choose, received.data).audience);
+  } catch {
+    return true;
+  }
 }
 
 /**
@@ -122,8 +149,4 @@ function labelsIn({ to = [] }: ItemAudience): readonly string[] {
 function unreachable({ mark }: MarkedData, id: PeerId, reason: Unreachable | 'offline'): HearsayError {
   const message = `Nobody gets this \`${mark}\`: its \`audience\` names ${id}, who ${UNREACHABLE[reason]} (${reason}).`;
   return new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', message, value: reason });
-}
-
-function badAudience({ mark }: MarkedData, rule: string, value: unknown): HearsayError {
-  return new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', rule: `of \`${mark}\` to ${rule}`, value });
 }

@@ -2,7 +2,7 @@
 import type { Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
 import type { Message } from '../intercept/operator-types.ts';
-import { argumentsOf, dataOf, hasSurplus, type Events, type Methods, type Port, type PortListener } from './port.ts';
+import { argumentsOf, dataOf, surplusOf, type Events, type Methods, type Port, type PortListener } from './port.ts';
 
 export type AnyEmitter = Methods<'on' | 'emit'> &
   Partial<Methods<'off' | 'removeListener' | 'prependListener' | 'listenerCount' | 'listeners' | 'listenersAny'>> &
@@ -46,7 +46,7 @@ export class EmitterPort implements Port {
         const event = { mark, data: dataOf(given, arity) };
         // Node would throw an `error` that has no listener, but for ours.
         if (mark === 'error' && this.#delivery === undefined && this.isUnheard(mark)) listener.failed(given[0]);
-        listener.heard(event, this.#tokenOf(event), hasSurplus(given, arity));
+        listener.heard(event, this.#tokenOf(event), surplusOf(given, arity));
       };
       const end = this.#on(mark, ours);
       // An emitter that wraps its listeners does not list ours, and so cannot tell of their removal.

@@ -1,5 +1,6 @@
 /** The one interface to which each target of the form `events` is adapted. */
 import type { AgentEvent, Mark } from '../../base/agent.ts';
+import type { Surplus } from '../../marks/audience.ts';
 import type { EndedItem } from '../../marks/item-types.ts';
 import type { Message } from '../intercept/operator-types.ts';
 import type { SharedEvent } from './event-marks.ts';
@@ -10,11 +11,10 @@ export type Methods<Name extends string> = Record<Name, (...given: unknown[]) =>
 export interface PortListener {
   /** Whether this listener only reports the events of an app that is closing. */
   readonly isRefusing: boolean;
-  /**
-   * @param token the object that stands for a delivery, if the event is its echo
-   * @param hasSurplus the event had more arguments than it has schemas
-   */
-  heard(event: Message, token: unknown, hasSurplus: boolean): void;
+  /** The app has made an own event, which is {@link heard} only after more of its code has run. */
+  called(event: Message, surplus: Surplus | undefined): void;
+  /** @param token the object that stands for a delivery, if the event is its echo */
+  heard(event: Message, token: unknown, surplus?: Surplus): void;
   /** Events that the app means to share stay local. Each reason is reported once. */
   notShared(reason: string): void;
   /** Each reason is reported once. */
@@ -47,8 +47,11 @@ export function argumentsOf(data: unknown, arity: number | undefined): readonly 
   return arity !== undefined && Array.isArray(data) ? data : [data];
 }
 
-export function hasSurplus(given: readonly unknown[], arity: number | undefined): boolean {
-  return given.findLastIndex((one) => one !== undefined) >= (arity ?? 1);
+export function surplusOf(given: readonly unknown[], arity: number | undefined): Surplus | undefined {
+  const declared = arity ?? 1;
+  return given.findLastIndex((one) => one !== undefined) < declared
+    ? undefined
+    : { values: given.slice(declared), arity };
 }
 
 export function hasMethods(value: unknown, ...names: string[]): boolean {

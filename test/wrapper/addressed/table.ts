@@ -2,6 +2,7 @@
 import {
   handlers,
   withGossip,
+  type Agent,
   type AgentEvent,
   type GossipApp,
   type ItemAudience,
@@ -94,6 +95,17 @@ export class Table extends SmallTown {
   async after(...calls: readonly Promise<unknown>[]): Promise<void> {
     await this.until(Promise.all(calls));
     await this.pass(10_000);
+  }
+
+  /** Runs another app in place of the player's own. */
+  async replace(player: Player, agent: Agent): Promise<void> {
+    await this.until(player.app.close());
+    const run = async (): Promise<void> => {
+      player.app = (await player.node.run('chat', agent)) as unknown as GossipApp;
+      player.app.events$.subscribe((event) => player.events.push(event));
+    };
+    await this.until(run());
+    await this.pass(60_000);
   }
 
   async restart(player: Player): Promise<void> {

@@ -1,0 +1,124 @@
+/**
+ * Runs a mark's `audience` at the app's call, and keeps the result with the message until its turn. The function may
+ * read state that the app changes in its next statement.
+ */
+import type { Mark, MarkedData } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { chooseAudience, droppedReaders, type Surplus } from '../../marks/audience.ts';
+import { copyPlain } from '../../marks/deep-copy.ts';
+import { ruleOf, type MarkCodec } from '../../marks/define-marks.ts';
+import type { ItemAudience } from '../../marks/mark-schemas.ts';
+import { isPlain } from '../../marks/payload-cbor-encoder.ts';
+import { GOSSIP_PUBLISH_MARK } from '../../marks/reserved-paths.ts';
+import { validate } from '../../marks/schema-validation.ts';
+
+interface Choice extends MarkedData {
+  readonly surplus: Surplus | undefined;
+  /** An error is a refusal. Without a result, the choice is made at the message's turn. */
+  readonly result: ItemAudience | HearsayError | undefined;
+}
+
+/** Only messages that hearsay has made are keys, since an app may reuse its own objects. */
+const choices = new WeakMap<object, Choice>();
+
+/**
+ * Fixes the audience of `message`. Never throws.
+ * @param source the same message at an earlier stage. Its choice stands if the mark and the data are still the same
+ */
+export function chooseNow(message: MarkedData, marks: MarkCodec, source?: object, given?: Surplus): void {
+  const { mark, data } = message;
+  if (ruleOf(marks, mark)?.audience === undefined) return;
+  const earlier = source && choices.get(source);
+  if (earlier?.mark === mark && isCopy(earlier.data, data)) return void choices.set(message, earlier);
+  const surplus = given ?? earlier?.surplus;
+  choices.set(message, { mark, data: copyPlain(data), surplus, result: resultOf(message, marks, surplus) });
+}
+
+/**
+ * {@link chooseNow} for the poke behind `app.publish`.
+ * @param copiesInstances otherwise an instance of a class is read only at its turn, and may have other readers by then
+ */
+export function chooseForPublish({ mark, data }: MarkedData, marks: MarkCodec, copiesInstances: boolean): void {
+  const message = Object(data) as MarkedData;
+  if (mark !== GOSSIP_PUBLISH_MARK || ruleOf(marks, message.mark)?.audience === undefined) return;
+  let isFixed = true;
+  if (!copiesInstances) copyPlain(message.data, () => (isFixed = false));
+  if (isFixed) chooseNow(message, marks);
+}
+
+/** For another form of the same message. */
+export function withChoiceOf<Message extends object>(source: object, message: Message): Message {
+  const choice = choices.get(source);
+  if (choice !== undefined) choices.set(message, choice);
+  return message;
+}
+
+/** Why a message was refused at its call. */
+export function refusalOf(message: object): HearsayError | undefined {
+  const result = choices.get(message)?.result;
+  return result instanceof HearsayError ? result : undefined;
+}
+
+/**
+ * @returns `undefined` for a mark without `audience`, and for an item
+ * @throws HearsayError `HEARSAY_BAD_DATA` for a result that could reach anybody else, and the errors of `audience`
+ */
+export function audienceOf(message: MarkedData, marks: MarkCodec): ItemAudience | undefined {
+  const rule = ruleOf(marks, message.mark);
+  if (rule?.audience === undefined || rule.key !== undefined) return undefined;
+  const result = choices.get(message)?.result ?? resultOf(message, marks);
+  if (result instanceof HearsayError) throw result;
+  if (result === undefined) throw badAudience(message.mark, 'get data that fit the schema', misfitOf(message, marks));
+  return result;
+}
+
+export function badAudience(mark: Mark, rule: string, value: unknown): HearsayError {
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', rule: `of \`${mark}\` to ${rule}`, value });
+}
+
+/** An item's audience is chosen from its encoded data, so only the loss of its readers is a result here. */
+function resultOf({ mark, data }: MarkedData, marks: MarkCodec, surplus?: Surplus): Choice['result'] {
+  const rule = ruleOf(marks, mark);
+  if (rule?.audience === undefined) return undefined;
+  const isItem = rule.key !== undefined;
+  try {
+    const checked = validate(rule.schema, data);
+    if (!checked.ok) return undefined;
+    const { audience, hasUndefinedTo } = chooseAudience(mark, rule.audience, checked.value);
+    const dropped =
+      audience.to === undefined ? droppedReaders(mark, rule.audience, checked.value, data, surplus) : undefined;
+    if (dropped !== undefined || isItem) return dropped;
+    if (hasUndefinedTo) return badAudience(mark, 'return a list in `to`, or `{}` for everybody', undefined);
+    if (audience.to === undefined || audience.hops === 1) return audience;
+    return badAudience(mark, 'return `to` only with one hop, since the mark has no `key`', audience.hops);
+  } catch (error) {
+    return !isItem && error instanceof HearsayError ? error : undefined;
+  }
+}
+
+function misfitOf({ mark, data }: MarkedData, marks: MarkCodec): string | undefined {
+  const schema = ruleOf(marks, mark)?.schema;
+  const checked = schema && validate(schema, data);
+  return checked?.ok === false ? checked.reason : undefined;
+}
+
+/** Deeper than any data that can be sent. It ends cycles. */
+const MAX_DEPTH = 32;
+
+/** Whether `other` is what `copyPlain` makes of `one`. */
+function isCopy(one: unknown, other: unknown, depth = 0): boolean {
+  if (Object.is(one, other)) return true;
+  if (isBytes(one) && isBytes(other)) return one.length === other.length && one.every((byte, at) => byte === other[at]);
+  if (!isCopied(one) || !isCopied(other) || Array.isArray(one) !== Array.isArray(other) || depth > MAX_DEPTH)
+    return false;
+  const keys = Object.keys(one);
+  return (
+    keys.length === Object.keys(other).length &&
+    keys.every((key) => key in other && isCopy(one[key], other[key], depth + 1))
+  );
+}
+
+function isCopied(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && (Array.isArray(value) || isPlain(value));
+}

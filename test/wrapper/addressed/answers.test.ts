@@ -1,0 +1,127 @@
+/** An answer of `onWatch` goes no further than the message that it repeats. */
+import { describe, expect, test } from '@jest/globals';
+import { map } from 'rxjs';
+import * as z from 'zod';
+import { defineMarks, save, withGossip, type Agent, type GossipApp } from '../../../src/index.ts';
+import { named } from '../../outbox/visitors.ts';
+import { befriend } from '../../support/nodes.ts';
+import { FAMILY, NOTE, only, Player, Table, type Note } from './table.ts';
+
+/** Saves each note, and offers all to a subscriber. It keeps the note `boom` in RAM, and fails. */
+class Archivist extends Player {
+  rule: unknown = { ...NOTE, repeat: true };
+  readonly #unsaved: Note[] = [];
+
+  override async run(): Promise<void> {
+    const marks = defineMarks({ note: this.rule as (data: unknown) => Note });
+    const agent: Agent = {
+      onPoke: ({ mark, data }) => [
+        save((data as Note).text, data),
+        ...(mark === 'share' ? [marks.invent('note', data)] : []),
+      ],
+      onAgent: (wire, sign) => {
+        const heard = marks.heard(wire, sign);
+        if (heard?.mark !== 'note') return undefined;
+        this.got.push(heard.data.text);
+        if (heard.data.text !== 'boom') return save(heard.data.text, heard.data);
+        this.#unsaved.push(heard.data);
+        throw new Error('boom');
+      },
+      onWatch: (_, { saved }) => [...saved.values(), ...this.#unsaved].map((note) => marks.answer('note', note)),
+    };
+    this.app = (await this.node.run('chat', withGossip(agent, { marks, ...this.sharing }))) as unknown as GossipApp;
+    this.app.events$.subscribe((event) => this.events.push(event));
+  }
+
+  get texts(): readonly string[] {
+    return [...new Set(this.got)].sort();
+  }
+}
+
+/** Only Ann and Bob are friends yet. */
+async function archivists(changes: { readonly rule?: unknown; readonly sharing?: object } = {}) {
+  const table = Object.assign(new Table(), { keepers: [] });
+  const make = (name: string): Archivist => Object.assign(new Archivist(name), { options: table.options }, changes);
+  const [ann, bob, cat, dan] = [make('ann'), make('bob'), make('cat'), make('dan')];
+  for (const one of [ann, bob, cat, dan]) await table.come(one);
+  await table.after(befriend(ann.node, bob.node));
+  return { table, ann, bob, cat, dan };
+}
+
+describe('hops', () => {
+  const rule = z.object({ text: z.string(), tags: z.array(z.string()).default([]) });
+
+  test.each([true, false])('a default in the schema adds no hop (durable: %s)', async (durable) => {
+    const { table, ann, bob, cat } = await archivists({ rule, sharing: { hops: 1, durable } });
+    await table.after(ann.app.poke('share', { text: 'of Ann' }), bob.app.poke('share', { text: 'of Bob' }));
+    if (durable) await table.restart(bob);
+    await table.after(befriend(bob.node, cat.node));
+    expect([bob.texts.includes('of Ann'), cat.texts]).toEqual([true, ['of Bob']]);
+  });
+
+  test.each([
+    [2, []],
+    [3, ['of Ann']],
+  ])('a changed message keeps those that it has left of %i', async (hops, atDan) => {
+    const { table, ann, bob, cat, dan } = await archivists({ rule, sharing: { hops } });
+    await table.after(ann.app.poke('share', { text: 'of Ann' }));
+    await table.after(befriend(bob.node, cat.node));
+    await table.after(befriend(cat.node, dan.node));
+    expect([cat.texts, dan.texts]).toEqual([['of Ann'], atDan]);
+  });
+
+  test('a later copy with more hops counts for the changed message', async () => {
+    const { table, ann, bob, cat, dan } = await archivists({ rule, sharing: { hops: 2 } });
+    await table.after(befriend(bob.node, cat.node));
+    await table.after(ann.app.poke('share', { text: 'of Ann' }));
+    await table.after(befriend(ann.node, cat.node));
+    await table.after(befriend(cat.node, dan.node));
+    expect(dan.texts).toEqual(['of Ann']);
+  });
+
+  test('`hops: 0` from `outgoing` holds an answer back', async () => {
+    const outgoing = map((message: { data: Note }) =>
+      message.data.text === 'private' ? { ...message, hops: 0 } : message,
+    );
+    const { table, bob, cat } = await archivists({ rule: { schema: rule, repeat: true }, sharing: { outgoing } });
+    await table.after(bob.app.poke('share', { text: 'private' }), bob.app.poke('share', { text: 'public' }));
+    await table.after(befriend(bob.node, cat.node));
+    expect(cat.texts).toEqual(['public']);
+  });
+});
+
+describe('labels', () => {
+  /** Bob is in Ann's family, and Cat in Bob's. Cat subscribes anew after `send`. */
+  async function twoFamilies(send: (ann: Archivist, bob: Archivist, cat: Archivist) => Promise<unknown>[]) {
+    const { table, ann, bob, cat } = await archivists();
+    await table.after(befriend(bob.node, cat.node));
+    await table.after(ann.node.pals.meet(bob.id, ['family']), bob.node.pals.meet(cat.id, ['family']));
+    await table.after(...send(ann, bob, cat));
+    await table.leave(ann);
+    await table.restart(bob);
+    await table.pass(60_000);
+    return { bob, cat };
+  }
+
+  test.each(['secret', 'boom'])("Ann's note `%s` for her family does not reach Bob's", async (text) => {
+    const { bob, cat } = await twoFamilies((ann, bob, cat) => [
+      ann.app.poke('share', { text, for: FAMILY }),
+      bob.app.poke('keep', { text: 'by name', for: only(cat) }),
+      bob.app.poke('keep', { text: 'for all', for: {} }),
+    ]);
+    expect(cat.texts).toEqual(['by name', 'for all']);
+    expect(named(bob, 'answer-dropped').at(-1)).toMatchObject({
+      peer: cat.id,
+      count: 1,
+      error: { value: 'foreign-label', message: expect.stringContaining('`note`') },
+    });
+  });
+
+  test('a bot that has only received messages without a label still greets one', async () => {
+    const { bob, cat } = await twoFamilies((ann, bob) => [
+      ann.app.poke('share', { text: 'for Bob', for: only(bob) }),
+      bob.app.poke('keep', { text: 'welcome', for: FAMILY }),
+    ]);
+    expect([bob.texts, cat.texts, named(bob, 'answer-dropped')]).toEqual([['for Bob'], ['welcome'], []]);
+  });
+});
