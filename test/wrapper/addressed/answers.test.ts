@@ -17,7 +17,7 @@ class Archivist extends Player {
     const agent: Agent = {
       onPoke: ({ mark, data }) => [
         save((data as Note).text, data),
-        ...(mark === 'share' ? [marks.invent('note', data)] : []),
+        ...(mark === 'share' ? [marks.invent('note', data as Note)] : []),
       ],
       onAgent: (wire, sign) => {
         const heard = marks.heard(wire, sign);
@@ -27,7 +27,8 @@ class Archivist extends Player {
         this.#unsaved.push(heard.data);
         throw new Error('boom');
       },
-      onWatch: (_, { saved }) => [...saved.values(), ...this.#unsaved].map((note) => marks.answer('note', note)),
+      onWatch: (_, { saved }) =>
+        [...saved.values(), ...this.#unsaved].map((note) => marks.answer('note', note as Note)),
     };
     this.app = (await this.node.run('chat', withGossip(agent, { marks, ...this.sharing }))) as unknown as GossipApp;
     this.app.events$.subscribe((event) => this.events.push(event));

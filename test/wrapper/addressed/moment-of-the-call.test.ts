@@ -122,7 +122,7 @@ describe('a later change of trust admits nobody', () => {
   test("a label that follows an agent's pokes", async () => {
     const { table, bot, ann, cat } = await Table.seated();
     const marks = defineMarks({ note: { ...NOTE, repeat: true } });
-    await table.replace(bot, withGossip({ onPoke: ({ data }) => marks.invent('note', data) }, { marks }));
+    await table.replace(bot, withGossip({ onPoke: ({ data }) => marks.invent('note', data as Note) }, { marks }));
     await table.until(bot.node.pals.meet(ann.id, ['family']));
     const pokes = EARLIER.map((text) => bot.app.poke('add', { text, for: FAMILY }));
     await table.after(...pokes, bot.node.pals.meet(cat.id, ['family']));

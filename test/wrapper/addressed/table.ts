@@ -24,7 +24,7 @@ export const FAMILY: ItemAudience = { to: [{ label: 'family' }] };
 export class Player extends Visitor {
   /** The options of the event `note`. */
   note: object = NOTE;
-  onLine: ((text: string, sender: Sender) => void) | undefined;
+  onLine: ((text: string, sender: Sender) => unknown) | undefined;
 
   override async run(): Promise<void> {
     const chat = {
