@@ -13,8 +13,24 @@ export function overloaded(field: string, message: string, value: number): Hears
   return new HearsayError('HEARSAY_OVERLOADED', { field, message, value });
 }
 
-export function tooSlow(field: string, message: string): HearsayError {
+export function queueFull(name: string, length: number): HearsayError {
+  const message = `The agent \`${name}\` is too far behind to take more events (limits.maxQueuedEvents, limits.maxQueuedBytes).`;
+  return overloaded(name, message, length);
+}
+
+export function tooManyStreams(name: string, handler: string, most: number): HearsayError {
+  const message = `The agent \`${name}\` has ${most} open Observables, the most it may have.`;
+  return overloaded(`${name}.${handler}`, message, most);
+}
+
+export function promiseTooSlow(field: string, timeoutMs: number): HearsayError {
+  const message = `A promise from \`${field}\` took longer than limits.handlerTimeoutMs (${timeoutMs} ms).`;
   return new HearsayError('HEARSAY_TIMEOUT', { field, message });
+}
+
+export function diskTooSlow(name: string, timeoutMs: number): HearsayError {
+  const message = `Reading the agent \`${name}\` from disk took longer than ${timeoutMs} ms.`;
+  return new HearsayError('HEARSAY_TIMEOUT', { field: name, message });
 }
 
 const NOT_OPEN_HELP = ' Give it an `onPoke`. To share an ordinary object, give `withGossip` its `methods`.';
