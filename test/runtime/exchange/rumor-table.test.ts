@@ -1,27 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { dataIn, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
-import { RumorTable } from '../../../src/runtime/exchange/rumor-table.ts';
-import { idOf, settle, TestPeer } from './support/pair.ts';
-
-/** A table after two rounds, of which the second has skipped every fourth slot. @returns its numbers, too */
-function withRetained(capacity: number): readonly [RumorTable<never>, readonly number[]] {
-  const table = new RumorTable<never>(capacity, [1, 3]);
-  for (let number = 1; number <= 2 * capacity; number += 1) {
-    table.next();
-    if (number > capacity && number % 4 === 0) table.retain(number);
-    else table.put(number, idOf(`rumor ${number}`), 0, 1, 0, 0, 0);
-  }
-  return [table, [...table.numbers].sort((a, b) => a - b)];
-}
-
-function scan(table: RumorTable<never>): readonly number[] {
-  const found: number[] = [];
-  for (let number = table.from(1); number <= table.last; number = table.from(number + 1)) found.push(number);
-  return found;
-}
+import { scan, withRetained } from './fixtures/retaining-table.ts';
+import { settle, TestPeer } from './support/pair.ts';
 
 test('a scan finds the retained rumors first, and skips those that were dropped', () => {
-  const [table, numbers] = withRetained(64);
+  const table = withRetained(64);
+  const numbers = [...table.numbers].sort((a, b) => a - b);
   expect(scan(table)).toEqual(numbers);
   const dropped = [4, 32, 64, 65];
   for (const number of dropped) table.drop(table.slotOf(number));
