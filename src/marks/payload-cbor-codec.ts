@@ -17,6 +17,6 @@
  * reads. Its strict mode accepts unsorted keys, overlong floats and unbounded depth. The tests compare this encoder
  * with cborg.
  */
-export { dataIn, decodedHeapBytes, decodePayload, viewBytes, viewsIn } from './payload-cbor-decoder.ts';
+export { dataIn, dataWithin, decodedHeapBytes, decodePayload, viewBytes, viewsIn } from './payload-cbor-decoder.ts';
 export type { DecodedPayload, PayloadReason } from './payload-cbor-decoder.ts';
 export { copyData, encodePayload, encodeToSend } from './payload-cbor-encoder.ts';

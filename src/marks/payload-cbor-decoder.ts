@@ -61,6 +61,11 @@ export function viewsIn(bytes: Uint8Array): unknown {
   return new PayloadReader(bytes, true).whole();
 }
 
+/** As {@link dataIn}, but gives up at the head of the first value that would take the heap beyond a bound. */
+export function dataWithin(bytes: Uint8Array, maxHeapBytes: number): unknown {
+  return new PayloadReader(bytes, false, maxHeapBytes).whole();
+}
+
 /** If a payload is a single byte string, returns a view of its content. @param from the offset of the payload */
 export function viewBytes(bytes: Uint8Array, from: number = 0): Uint8Array | undefined {
   const first = bytes[from] ?? 0;
@@ -106,10 +111,12 @@ class PayloadReader {
   /** A view for floats and large integers. It is created on first use, since most payloads have neither. */
   #dataView: DataView | undefined;
   readonly #makesViews: boolean;
+  readonly #maxHeapBytes: number | undefined;
   #at = 0;
   #heapBytes = 0;
 
-  constructor(bytes: Uint8Array, makesViews = false) {
+  constructor(bytes: Uint8Array, makesViews = false, maxHeapBytes?: number) {
+    this.#maxHeapBytes = maxHeapBytes;
     this.#bytes = bytes;
     this.#makesViews = makesViews;
   }
@@ -141,7 +148,10 @@ class PayloadReader {
     if (argument > (major === MAJOR.map ? this.#left() / 2 : this.#left())) return this.#fail('claims-too-much');
     const length = Number(argument);
     if (major === MAJOR.text) return this.#text(length);
-    this.#heapBytes += HEAP_BYTES.object;
+    const partBytes = major === MAJOR.array ? HEAP_BYTES.item : major === MAJOR.map ? HEAP_BYTES.entry : 0;
+    const heapBytes = this.#heapBytes + HEAP_BYTES.object + length * partBytes;
+    if (heapBytes > (this.#maxHeapBytes ?? heapBytes)) return this.#fail('claims-too-much');
+    this.#heapBytes = heapBytes;
     if (major === MAJOR.bytes) return this.#byteString(length);
     if (depth === MAX_DEPTH) return this.#fail('too-deep');
     return major === MAJOR.array ? this.#array(length, depth + 1) : this.#map(length, depth + 1);
@@ -186,7 +196,6 @@ class PayloadReader {
 
   #array(count: number, depth: number): unknown[] | undefined {
     const items: unknown[] = [];
-    this.#heapBytes += count * HEAP_BYTES.item;
     for (let i = 0; i < count; i += 1) {
       const item = this.#item(depth);
       if (item === undefined) return undefined;
@@ -200,7 +209,6 @@ class PayloadReader {
     let lastStart = 0;
     let lastEnd = 0;
     let isHashed = false;
-    this.#heapBytes += count * HEAP_BYTES.entry;
     for (let i = 0; i < count; i += 1) {
       const start = this.#at;
       const key = this.#key();

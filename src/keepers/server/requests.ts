@@ -3,6 +3,7 @@ import * as z from 'zod/mini';
 import { isPeerId, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { tupleOf } from '../../base/util/zod-tuple.ts';
+import { dataWithin } from '../../marks/payload-cbor-codec.ts';
 import {
   FOLLOW,
   FOLLOW_BYTES,
@@ -156,6 +157,14 @@ const PUSH_FORMS = new Map<string, z.ZodMiniType>([
   [PUSH_REGISTER, z.nullable(registration)],
   [PUSH_RING, z.object({ to: z.array(post.shape.to).check(z.maxLength(MAX_RUNG)), isRumor: z.boolean() })],
 ]);
+
+/** Twice the heap of the largest requests, a full `outbox-write` and a full `push-register`. */
+const MAX_REQUEST_HEAP_BYTES: number = 256 * 1024;
+
+/** `undefined` for a payload with more values than any request has. Decoding all of them could take 40 ms. */
+export function requestDataIn(payload: Uint8Array): unknown {
+  return dataWithin(payload, MAX_REQUEST_HEAP_BYTES);
+}
 
 export function requestIn(mark: string, data: unknown): KeeperRequest | 'forbidden' | 'bad-form' {
   return parsed(FORMS, mark, data) as KeeperRequest | 'forbidden' | 'bad-form';

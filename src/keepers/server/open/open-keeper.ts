@@ -5,11 +5,18 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { KeyedMutex } from '../../../base/util/keyed-mutex.ts';
-import { dataIn } from '../../../marks/payload-cbor-codec.ts';
 import type { Subscriber } from '../../../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { OutgoingFact } from '../../../runtime/host/subscriptions/outgoing-fact.ts';
 import type { KeeperDatabase } from '../../../store/keeper/keeper-database.ts';
-import { outboxRequestIn, outboxTargetIn, pushRequestIn, requestIn, targetIn, type WatchTarget } from '../requests.ts';
+import {
+  outboxRequestIn,
+  outboxTargetIn,
+  pushRequestIn,
+  requestDataIn,
+  requestIn,
+  targetIn,
+  type WatchTarget,
+} from '../requests.ts';
 import { DAY_MS } from '../store-rules.ts';
 import type { KeeperStoreState, KeeperUsage } from '../../wire.ts';
 import { PUSH_KEY, PUSH_REGISTER, PUSH_RING } from '../../push-wire.ts';
@@ -143,7 +150,7 @@ export class OpenKeeper {
   }
 
   poked(_topic: string | undefined, src: PeerId, mark: string, payload: Uint8Array, answer: Answer): void {
-    const data = dataIn(payload);
+    const data = requestDataIn(payload);
     const request = outboxRequestIn(mark, data) ?? pushRequestIn(mark, data) ?? requestIn(mark, data);
     if (typeof request === 'string') return answer(request);
     const { clock } = this.#port;

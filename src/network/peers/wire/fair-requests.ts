@@ -2,6 +2,7 @@
  * Fair queueing of pokes and watches for an agent that serves anybody. Identities cost nothing, so limits for each peer
  * cannot stop a flood. Each IP address range gets a few places in the agent's queue, and its other requests wait here.
  */
+import { nextTurn } from '#platform';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Host } from '../../../runtime/host/host.ts';
 import type { Subscriber } from '../../../runtime/host/subscriptions/incoming-subscriptions.ts';
@@ -41,7 +42,9 @@ export class FairRequests implements RequestHandler {
       this.#handler.poked(topic, src, mark, payload, (refused) => {
         answer(refused);
         this.#refund(range, bytes);
-        done();
+        // A refusal need not wait for the disk, so a flood of them would never let the other links be read.
+        if (refused === undefined) done();
+        else nextTurn(done);
       }),
     );
   }

@@ -50,6 +50,16 @@ test("the requests of a busy range wait in order, and another range's pass them"
   expect(started.slice(MAX_IN_PROGRESS).map(({ peer }) => peer)).toEqual(['b', 'a16', 'a17']);
 });
 
+test('a flood of refused pokes takes a few in each turn of the event loop', async () => {
+  const { started, poke } = stage();
+  for (let i = 0; i < 100; i += 1) poke('a');
+  for (const { answer } of started) answer('bad-form');
+  await Promise.resolve();
+  expect(started).toHaveLength(MAX_IN_PROGRESS);
+  await nextTurn();
+  expect(started).toHaveLength(2 * MAX_IN_PROGRESS);
+});
+
 test('a range is refused while its unanswered pokes fill its share', () => {
   const { started, refusals, poke } = stage();
   poke('a1', MAX_RANGE_BYTES - REQUEST_BYTES);

@@ -139,6 +139,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'keeper-store-client MAX_READ_BYTES',
     'lasting-poke-table MAX_LASTING_BYTES',
     'reply-format MAX_BYTES MAX_TIME',
+    'requests MAX_REQUEST_HEAP_BYTES',
     'wire MAX_ITEM_BYTES MAX_MAILBOX_ITEM_BYTES MAX_SUMMARY_BYTES',
   ],
   'It shapes a warning, a report or a notification, and no delivery.': [
