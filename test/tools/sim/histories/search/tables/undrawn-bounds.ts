@@ -99,6 +99,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'carets MAX_PLACES',
     'checkpoint-ladder MAX_CHECKPOINT_BYTES',
     'cold-values MAX_PRELOADED_BYTES',
+    'dense-data MAX_CACHED_BYTES',
     'friend-list-sync MAX_LINKS',
     'gossip-run MAX_PUBLISHED',
     'growable-buffer MAX_REUSED_BYTES',
