@@ -14,5 +14,7 @@ export function hasV1Format({ signed }: Pick<Entry, 'signed'>): boolean {
 
 /** Whether a message is an upgrade notice, which nodes that can follow the upgrade do not show. */
 export function isUpgradeNotice(entry: Entry): boolean {
+  // Reading dense data would decode them.
+  if (entry.dense !== undefined) return false;
   return entry.data === UPGRADE_TEXT && (entry.origin === UPGRADE_NOTICE.origin || hasV1Format(entry));
 }

@@ -8,7 +8,8 @@
 import * as z from 'zod/mini';
 import { readHex, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { denseDataOf, withDenseData, type DenseData } from '../../marks/dense-data.ts';
+import { dataIn, decodedHeapBytes, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { bodyOf as messageBody, messageFieldsIn, type Entry, type MessageFields } from './message-log.ts';
 import { authorOf, bodyOf, hasValidSignature, isLinkTo, LINK_BYTES, linkTo } from '../keys/keyring.ts';
 import { isRecord } from '../sync/summaries.ts';
@@ -75,15 +76,31 @@ export const COUNTED_MESSAGES: MessageCodec = {
 };
 
 function timedEntryOf(signed: Uint8Array): Entry | undefined {
-  const body = bodyOf(signed);
-  if (!Array.isArray(body)) return undefined;
-  const entry = entryIn(body, body[2], signed, LINK_BYTES);
-  return entry === undefined || body.length === 4 ? entry : { ...entry, order: entry.at, isExtended: true };
+  return inlineEntryOf(signed, true);
 }
 
 function countedEntryOf(signed: Uint8Array): Entry | undefined {
+  return inlineEntryOf(signed, false);
+}
+
+function inlineEntryOf(signed: Uint8Array, isTimed: boolean): Entry | undefined {
+  const heapBefore = decodedHeapBytes();
   const body = bodyOf(signed);
-  return Array.isArray(body) ? entryIn(body, body[2], signed, LINK_BYTES) : undefined;
+  if (!Array.isArray(body)) return undefined;
+  const entry = entryIn(body, body[2], signed, LINK_BYTES);
+  if (entry === undefined) return undefined;
+  const dense = entry.isUnreadable === true ? undefined : denseDataOf(signed, heapBefore, inlineDecoderOf);
+  const isExtended = isTimed && body.length !== 4;
+  return withDense(isExtended ? { ...entry, order: entry.at, isExtended } : entry, dense?.keep(entry.data));
+}
+
+function inlineDecoderOf(signed: Uint8Array): () => unknown {
+  return () => (bodyOf(signed) as readonly unknown[])[2];
+}
+
+/** Lets a new entry hold its data as bytes, if they are dense. A history's retention counts only bytes. */
+export function withDense(entry: Entry, dense: DenseData | undefined): Entry {
+  return dense === undefined ? entry : withDenseData(Object.assign(entry, { dense }), dense);
 }
 
 type Writable<T> = { -readonly [Field in keyof T]: T[Field] };
@@ -162,14 +179,22 @@ function inlineEntry(
 ): Entry {
   const { number, at, before } = position;
   const link = linkTo(before?.signed);
-  return ownEntry(position, fields, link, sign(messageBody(number, at, fields.data, fields, link, ...count)));
+  const signed = sign(messageBody(number, at, fields.data, fields, link, ...count));
+  return ownEntry(position, fields, link, signed, COUNTED_MESSAGES);
 }
 
 /** The entry of a message that this device has just signed. A spread of `fields` would take V8's slow path. */
-export function ownEntry(position: Position, said: MessageFields, link: Uint8Array, signed: Uint8Array): Entry {
+export function ownEntry(
+  position: Position,
+  said: MessageFields,
+  link: Uint8Array,
+  signed: Uint8Array,
+  codec: MessageCodec,
+): Entry {
   const { author, number, order, at, before } = position;
   const fields = { author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
-  return Object.assign({}, said, fields);
+  const hasParts = typeof said.data === 'object' && !isBytes(said.data);
+  return withDense(Object.assign({}, said, fields), hasParts ? codec.entryOf(signed)?.dense : undefined);
 }
 
 /** A change of v2 has only the start of its target's hash, and not the target's origin. */

@@ -16,12 +16,21 @@ import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { dataIn, encodePayload, viewBytes } from '../../../marks/payload-cbor-codec.ts';
+import { denseDataOf } from '../../../marks/dense-data.ts';
+import { dataIn, decodedHeapBytes, encodePayload, viewBytes } from '../../../marks/payload-cbor-codec.ts';
 import { tagOf } from '../../keys/group-credentials.ts';
 import { bodyOf, isTakeBack, type Entry } from '../message-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
 import { BODY_AT, hashOfMessage, headerOf, isDetached, hasValidSignature, MAX_BODY_BYTES } from '../../keys/keyring.ts';
-import { capped, COUNTED_MESSAGES, entryIn, ownEntry, provenIn, type MessageCodec } from '../wire-format-codecs.ts';
+import {
+  capped,
+  COUNTED_MESSAGES,
+  entryIn,
+  ownEntry,
+  provenIn,
+  withDense,
+  type MessageCodec,
+} from '../wire-format-codecs.ts';
 import { isNamedBy } from './take-back-target-matcher.ts';
 
 /** The values of the byte after a header, which says whether the content or a take-back follows. */
@@ -64,6 +73,7 @@ export const DETACHED_MESSAGES: MessageCodec = {
       fields,
       link,
       isTakeBack(fields) ? headerWith(NONE) : withContent(fields.data, headerWith),
+      DETACHED_MESSAGES,
     );
   },
 };
@@ -96,7 +106,7 @@ function checkedEntryOf(signed: Uint8Array): Entry | undefined {
 }
 
 function blank(entry: Entry): Entry {
-  return { ...entry, data: null, takeBack: undefined, isBlank: true };
+  return { ...entry, data: null, dense: undefined, takeBack: undefined, isBlank: true };
 }
 
 interface Parts {
@@ -113,15 +123,23 @@ function read(signed: Uint8Array): Parts | undefined {
   const commitment: unknown = fields[2];
   const kind = signed[header.length];
   const rest = signed.subarray(header.length + 1);
+  const heapBefore = decodedHeapBytes();
   const data = kind === CONTENT ? dataIn(rest.subarray(SALT_BYTES)) : undefined;
   const entry = entryIn(fields, data ?? null, signed, HASH_BYTES);
   if (entry === undefined || entry.isUnreadable === true || !isBytes(commitment)) return undefined;
   const parts = { entry, commitment, rest };
   if (isTakeBack(entry)) return commitment.length === 0 && kind === undefined ? parts : undefined;
   if (commitment.length !== HASH_BYTES) return undefined;
-  if (data !== undefined) return parts;
+  if (data !== undefined) {
+    withDense(entry, denseDataOf(rest, heapBefore, contentDecoderOf)?.keep(data));
+    return parts;
+  }
   const takeBack = kind === TAKE_BACK ? takeBackOf(rest) : undefined;
   return { ...parts, entry: takeBack === undefined ? blank(entry) : Object.assign(entry, { takeBack }) };
+}
+
+function contentDecoderOf(rest: Uint8Array): () => unknown {
+  return () => dataIn(rest.subarray(SALT_BYTES));
 }
 
 function takeBackOf(signed: Uint8Array): Entry | undefined {
