@@ -1,7 +1,9 @@
 /** A message's readers are those of the moment of its call, however long it waits in the app's queue. */
+import { EventEmitter } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
 import { delay, filter, map } from 'rxjs';
 import { defineMarks, handlers, withGossip, type GossipApp, type PeerId } from '../../../src/index.ts';
+import { befriend } from '../../support/nodes.ts';
 import { FAMILY, NOTE, Table, type Note, type Player } from './table.ts';
 
 /** More events than one turn handles. */
@@ -103,6 +105,24 @@ describe('a later change of trust admits nobody', () => {
     expect(calls.length).toBeGreaterThan(1);
     expect(dan.got.length).toBeLessThanOrEqual(MANY + 1);
     expect(dan.got.at(-1)).toBe('later');
+  });
+
+  test("a new friend, while a friend's messages wait for the app", async () => {
+    const { table, bot, ann } = await Table.seated('link', (one) => (one.sharing = { hops: 1 }));
+    const [dan, bus] = [await table.add('dan'), new EventEmitter()];
+    await table.after(befriend(bot.node, dan.node));
+    await table.after(bot.node.pals.part(dan.id));
+    await table.replace(bot, withGossip(bus, { events: { line: { schema: String, signed: true } } }));
+    const met = new Promise((resolve) =>
+      bus.once('line', () => {
+        bus.emit('line', 'earlier');
+        resolve(bot.node.pals.meet(dan.id).then(() => bus.emit('line', 'later')));
+      }),
+    );
+    bus.on('line', () => undefined);
+    await table.after(sayMany(ann), met);
+    await table.pass(60_000);
+    expect(dan.got).toEqual(['later']);
   });
 
   test('a label, while more calls wait than may wait for the disk', async () => {
