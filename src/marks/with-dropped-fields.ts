@@ -1,11 +1,9 @@
 /** Puts back into a schema's output what the schema has dropped from its input. */
 import { isBytes } from '../base/util/is-bytes.ts';
+import { MAX_DEPTH } from './payload-cbor-constants.ts';
 import { isPlain } from './payload-cbor-encoder.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-
-/** Deeper than any data that can be sent. It ends cycles. */
-const MAX_DEPTH = 32;
 
 /**
  * A value counts as dropped if the output lacks it, or has `null`, an empty string or a shorter list in its place.

@@ -103,20 +103,19 @@ function misfitOf({ mark, data }: MarkedData, marks: MarkCodec): string | undefi
   return checked?.ok === false ? checked.reason : undefined;
 }
 
-/** Deeper than any data that can be sent. It ends cycles. */
-const MAX_DEPTH = 32;
-
-/** Whether `other` is what `copyPlain` makes of `one`. */
-function isCopy(one: unknown, other: unknown, depth = 0): boolean {
+/**
+ * Whether `other` is what `copyPlain` makes of `one`.
+ * @param compared ends cycles
+ */
+function isCopy(one: unknown, other: unknown, compared = new Map<object, object>()): boolean {
   if (Object.is(one, other)) return true;
   if (isBytes(one) && isBytes(other)) return one.length === other.length && one.every((byte, at) => byte === other[at]);
-  if (!isCopied(one) || !isCopied(other) || Array.isArray(one) !== Array.isArray(other) || depth > MAX_DEPTH)
-    return false;
+  if (!isCopied(one) || !isCopied(other) || Array.isArray(one) !== Array.isArray(other)) return false;
+  if (compared.has(one)) return compared.get(one) === other;
+  compared.set(one, other);
   const keys = Object.keys(one);
-  return (
-    keys.length === Object.keys(other).length &&
-    keys.every((key) => key in other && isCopy(one[key], other[key], depth + 1))
-  );
+  if (keys.length !== Object.keys(other).length) return false;
+  return keys.every((key) => key in other && isCopy(one[key], other[key], compared));
 }
 
 function isCopied(value: unknown): value is Readonly<Record<string, unknown>> {

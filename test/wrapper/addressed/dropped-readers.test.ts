@@ -18,6 +18,12 @@ const refusal = (mark: string, value: string): object => ({
   message: expect.stringContaining(`Nobody gets this \`${mark}\``),
 });
 
+function cyclic(): object {
+  const board = { cells: [] as object[] };
+  board.cells.push(...Array.from({ length: 64 }, () => ({ board })));
+  return board;
+}
+
 class Line {
   readonly id = 'a';
   readonly text = 'secret';
@@ -92,6 +98,7 @@ test('an event without `args` is refused if `audience` reads its second argument
 
 test.each<[string, object, unknown[]]>([
   ['a surplus argument that names nobody', { schema: Text, audience }, [{ text: 'hello' }, () => 'a callback']],
+  ['a dropped field that has cycles', { schema: Text, audience }, [{ text: 'hello', board: cyclic() }]],
   ['a dropped field that names nobody', { schema: Text, audience }, [{ text: 'hello', draft: true }]],
   [
     'a default that makes it public',
