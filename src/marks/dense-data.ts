@@ -3,7 +3,7 @@
  * Queues and histories count bytes, so they hold such data encoded. The values that were read last stay decoded, in one
  * bounded cache for the whole process.
  */
-import { decodedHeapBytes } from './payload-cbor-decoder.ts';
+import { decodedHeapBytes, MOST_HEAP_PER_BYTE } from './payload-cbor-decoder.ts';
 
 /**
  * Data are dense if they take more heap than this, beyond their content (our choice: a history or a queue that is full
@@ -35,7 +35,8 @@ export class DenseData<T = unknown> {
 
   /** The same object at each read, for as long as it stays in the cache. */
   get value(): T {
-    const { held } = this.#cached;
+    const { held, heapBytes } = this.#cached;
+    if (held === undefined) makeRoom(heapBytes);
     const value = held === undefined ? this.#decode() : held.value;
     this.keep(value);
     return value;
@@ -44,15 +45,11 @@ export class DenseData<T = unknown> {
   /** Caches a value that the caller has decoded already. */
   keep(value: T): this {
     const cached = this.#cached;
-    if (!cache.delete(cached)) cachedBytes += cached.heapBytes;
-    for (const oldest of cache) {
-      if (cachedBytes <= MAX_CACHED_BYTES) break;
-      cache.delete(oldest);
-      cachedBytes -= oldest.heapBytes;
-      oldest.held = undefined;
-    }
+    if (cache.delete(cached)) cachedBytes -= cached.heapBytes;
+    makeRoom(cached.heapBytes);
     cached.held = { value };
     cache.add(cached);
+    cachedBytes += cached.heapBytes;
     return this;
   }
 
@@ -62,9 +59,26 @@ export class DenseData<T = unknown> {
   }
 }
 
+/** One message of a group can take 115 MB, so the cache gives way before a decoding, and not after it. */
+function makeRoom(heapBytes: number): void {
+  if (cachedBytes + heapBytes <= MAX_CACHED_BYTES) return;
+  for (const oldest of cache) {
+    cache.delete(oldest);
+    cachedBytes -= oldest.heapBytes;
+    oldest.held = undefined;
+    if (cachedBytes + heapBytes <= MAX_CACHED_BYTES) return;
+  }
+}
+
+/** Call it right before `bytes` are decoded. @returns the `heapBefore` of {@link denseDataOf} */
+export function beforeDecoding(bytes: Uint8Array): number {
+  makeRoom(MOST_HEAP_PER_BYTE * bytes.length);
+  return decodedHeapBytes();
+}
+
 /**
  * Call it right after `bytes` were decoded.
- * @param heapBefore the value of `decodedHeapBytes` before that
+ * @param heapBefore from {@link beforeDecoding}
  * @param decoderOf runs only for dense data. Its result must not depend on bytes that are overwritten later
  * @returns `undefined` unless the data are dense
  */

@@ -38,6 +38,12 @@ export type DecodedPayload =
  * entry of a map with its key. Measured on Node 20.
  */
 const HEAP_BYTES = { object: 200, item: 32, entry: 160 } as const;
+export const MOST_HEAP_PER_BYTE: number = HEAP_BYTES.object + HEAP_BYTES.item;
+/**
+ * Beyond this much heap, which 64 KiB cannot reach, a payload's empty byte strings are one object, and its lists have
+ * no spare room. That halves the worst case: a megabyte takes 115 MB.
+ */
+const COMPACT_FROM_BYTES: number = 16 * 1024 * 1024;
 /** An object, since a variable would allocate for each sum beyond the small integers. */
 const meter = { heapBytes: 0 };
 
@@ -112,6 +118,7 @@ class PayloadReader {
   #dataView: DataView | undefined;
   readonly #makesViews: boolean;
   readonly #maxHeapBytes: number | undefined;
+  #empty: Uint8Array | undefined;
   #at = 0;
   #heapBytes = 0;
 
@@ -181,6 +188,7 @@ class PayloadReader {
     const at = this.#at;
     this.#at += length;
     if (this.#makesViews) return new Uint8Array(bytes.buffer, bytes.byteOffset + at, length);
+    if (length === 0 && this.#heapBytes > COMPACT_FROM_BYTES) return (this.#empty ??= new Uint8Array(0));
     // Copy, or the value would retain the whole frame. Faster than `slice`, which on a Buffer also returns a Buffer.
     const copy = new Uint8Array(length);
     if (length <= SHORT_BYTES) for (let i = 0; i < length; i += 1) copy[i] = bytes[at + i]!;
@@ -201,7 +209,7 @@ class PayloadReader {
       if (item === undefined) return undefined;
       items.push(item);
     }
-    return items;
+    return this.#heapBytes > COMPACT_FROM_BYTES ? items.slice() : items;
   }
 
   #map(count: number, depth: number): Record<string, unknown> | undefined {

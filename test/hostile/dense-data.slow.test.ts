@@ -22,7 +22,8 @@ const EMPTY = new Uint8Array(0);
 const TIMEOUT_MS = 120_000;
 
 /** The first item tells the lists apart. */
-const denseList = (number: number): unknown[] => Array.from({ length: LENGTH }, (_, i) => (i === 0 ? number : EMPTY));
+const denseList = (number: number, length = LENGTH): unknown[] =>
+  Array.from({ length }, (_, i) => (i === 0 ? number : EMPTY));
 const PAYLOADS = WHOLE.map((_, number) => encode(denseList(number)));
 
 let dir = '';
@@ -163,20 +164,33 @@ test(
   TIMEOUT_MS,
 );
 
-test.each(['group', 'group with a loose schema'])(
-  'a member reads the whole history of a %s, and again after its restart',
-  async (scene) => {
+/** Lists of nearly a megabyte, with the items that take the most heap for each byte. */
+const largestLists = (): readonly unknown[][] => [
+  denseList(0, 1_048_000),
+  Array.from({ length: 524_000 }, () => Uint8Array.of(1)),
+  Array.from({ length: 131_000 }, () => [[[[[[[[]]]]]]]]),
+];
+
+test.each([
+  { scene: 'group', listsOf: () => WHOLE.map((_, number) => denseList(number)) },
+  { scene: 'group with a loose schema', listsOf: () => WHOLE.map((_, number) => denseList(number)) },
+  { scene: 'group with the largest messages', listsOf: largestLists },
+])(
+  'a member reads the whole history of a $scene, and again after its restart',
+  async ({ scene, listsOf }) => {
+    const lists = listsOf();
+    const lengths = lists.map(({ length }) => length);
     const bob = await createNode({ identity: createIdentity(), store: new MemoryLevel(), listen: 'ws://127.0.0.1:0' });
     try {
       const trip = await bob.group('trip');
       const first = await startReader(scene);
       await first.ask({ verb: 'group', invite: await trip.invite() });
-      for (const number of WHOLE.keys()) await trip.send(denseList(number));
-      expect(await first.ask({ verb: 'read', count: COUNT })).toEqual(WHOLE);
+      for (const list of lists) await trip.send(list);
+      expect(await first.ask({ verb: 'read', count: lengths.length })).toEqual(lengths);
       await first.kill();
       const second = await startReader(scene);
       await second.ask({ verb: 'group' });
-      expect(await second.ask({ verb: 'read', count: COUNT })).toEqual(WHOLE);
+      expect(await second.ask({ verb: 'read', count: lengths.length })).toEqual(lengths);
     } finally {
       await bob.close();
     }

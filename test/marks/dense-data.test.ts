@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { DenseData, denseDataOf, withDenseData } from '../../src/marks/dense-data.ts';
+import { beforeDecoding, DenseData, denseDataOf, withDenseData } from '../../src/marks/dense-data.ts';
 import { dataIn, dataWithin, decodedHeapBytes, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 
 const MIB = 2 ** 20;
@@ -43,6 +43,12 @@ test('the cache drops the value that was read longest ago', () => {
 test('a value that exceeds the cache stays until another is read', () => {
   const [huge, small] = [counting(100 * MIB), counting(1)];
   expect([huge, huge, small, huge].map(({ value }) => value)).toEqual([1, 1, 1, 2]);
+});
+
+test('the cache gives way before a decoding that may need its room', () => {
+  const cached = counting(MIB);
+  const values = [0, 1_000, MIB].map((length) => (beforeDecoding(new Uint8Array(length)), cached.value));
+  expect(values).toEqual([1, 1, 2]);
 });
 
 test('a field with dense data keeps its place among the keys, and can be assigned', () => {

@@ -8,8 +8,8 @@
 import * as z from 'zod/mini';
 import { readHex, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { denseDataOf, withDenseData, type DenseData } from '../../marks/dense-data.ts';
-import { dataIn, decodedHeapBytes, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { beforeDecoding, denseDataOf, withDenseData, type DenseData } from '../../marks/dense-data.ts';
+import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { bodyOf as messageBody, messageFieldsIn, type Entry, type MessageFields } from './message-log.ts';
 import { authorOf, bodyOf, hasValidSignature, isLinkTo, LINK_BYTES, linkTo } from '../keys/keyring.ts';
 import { isRecord } from '../sync/summaries.ts';
@@ -84,7 +84,7 @@ function countedEntryOf(signed: Uint8Array): Entry | undefined {
 }
 
 function inlineEntryOf(signed: Uint8Array, isTimed: boolean): Entry | undefined {
-  const heapBefore = decodedHeapBytes();
+  const heapBefore = beforeDecoding(signed);
   const body = bodyOf(signed);
   if (!Array.isArray(body)) return undefined;
   const entry = entryIn(body, body[2], signed, LINK_BYTES);
