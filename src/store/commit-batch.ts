@@ -12,7 +12,7 @@ import type { EventChanges, CommitCallback, Remembered } from './store.ts';
 
 export interface BatchPort {
   readonly numbers: AgentNumbers;
-  /** Adds packed id records to the seen-set in RAM. */
+  /** Adds packed id records to the seen-set in RAM, once they are on disk. */
   remembered(records: Uint8Array): void;
   /** A 16-bit hash of a rumor's sender, by which a flooded seen-set evicts fairly. */
   tagOf(peer: PeerId | undefined): number;
@@ -36,6 +36,8 @@ export class CommitBatch {
   readonly values: Map<string, Uint8Array> = new Map();
   /** Packed id records (seen/id-record.ts): one array for each change that has any. */
   readonly #ids: Uint8Array[] = [];
+  /** The same for the seen-set in RAM, which also needs the tags that must not reach the disk. */
+  readonly #taggedIds: Uint8Array[] = [];
   /** Callbacks that run once this journal record has been written to disk, or the write has failed. */
   readonly waiting: (() => void)[] = [];
 
@@ -68,9 +70,9 @@ export class CommitBatch {
       writeIdRecord(bytes, at, entry.id, packSeen(entry), this.#port.tagOf(entry.from), agent);
       at += ID_RECORD_BYTES;
     }
-    this.#port.remembered(bytes);
-    // The seen-set in RAM has read the tags, so those that must not reach the disk can be erased now.
-    entries.forEach((entry, i) => entry.isDiscreet && eraseTag(bytes, i * ID_RECORD_BYTES));
+    const hasDiscreet = entries.some(({ isDiscreet }) => isDiscreet);
+    this.#taggedIds.push(hasDiscreet ? bytes.slice() : bytes);
+    if (hasDiscreet) entries.forEach((entry, i) => entry.isDiscreet && eraseTag(bytes, i * ID_RECORD_BYTES));
   }
 
   record(): JournalRecord {
@@ -83,7 +85,10 @@ export class CommitBatch {
 
   /** Calls every commit callback. @param rumorsAt the positions of the rumors, as the journal returned them */
   settle(error: Error | undefined, rumorsAt: readonly number[]): void {
-    if (error === undefined) for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
+    if (error === undefined) {
+      for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
+      for (const records of this.#taggedIds) this.#port.remembered(records);
+    }
     for (const { done, place: index } of this.#callbacks) {
       try {
         done(error, index === undefined ? undefined : rumorsAt[index]);

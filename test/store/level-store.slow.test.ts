@@ -276,14 +276,12 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
     expect([store.seen(idOf(1)), store.seenCount]).toEqual([{ hops: 3, delivered: true, relayed: true }, 1]);
   });
 
-  test('an id that was only marked as seen is forgotten after a restart', async () => {
-    const location = await somewhere();
-    const before = await open(location);
-    before.markSeen(seen(1));
-    before.append({ agent: 'a', remember: [seen(2)] }, () => undefined);
-    expect([before.seen(idOf(1))?.hops, before.seen(idOf(2))?.hops, before.seenCount]).toEqual([1, 1, 2]);
-    const store = await reopen(before, location);
-    expect([store.seen(idOf(1)), store.seen(idOf(2))?.hops]).toEqual([undefined, 1]);
+  test('an id enters the seen-set when its write has succeeded', async () => {
+    const store = await open(await somewhere());
+    store.append({ agent: 'a', remember: [seen(2)] }, () => undefined);
+    expect([store.seen(idOf(2)), store.seenCount]).toEqual([undefined, 0]);
+    await store.flush();
+    expect([store.seen(idOf(2))?.hops, store.seenCount]).toEqual([1, 1]);
   });
 
   test('events are acknowledged in the order of their calls, over several groups', async () => {
@@ -346,6 +344,7 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
       const location = await somewhere();
       const before = await open(location, { maxSeen: 100 });
       for (const n of range(0, 250)) before.append({ agent: 'a', remember: [seen(n)] }, () => undefined);
+      await before.flush();
       expect([before.seenCount, before.seen(idOf(149)), before.seen(idOf(150))?.hops]).toEqual([100, undefined, 1]);
       const store = await reopen(before, location, { maxSeen: 100 });
       expect([store.seenCount, store.seen(idOf(149)), store.seen(idOf(150))?.hops]).toEqual([100, undefined, 1]);
@@ -454,7 +453,7 @@ describe('the writes of a store', () => {
     expect(faulty.batches.slice(2)).toEqual(['j', 'j', 'aaaamms']);
   });
 
-  test('if a group cannot be written, all its events fail and nothing of it is on disk, but its ids stay in RAM', async () => {
+  test('if a group cannot be written, all its events fail and nothing of it is on disk or in the seen-set', async () => {
     const faulty = faultyLevel();
     const { level } = faulty;
     let store = await open({ level });
@@ -465,7 +464,7 @@ describe('the writes of a store', () => {
         code: 'HEARSAY_STORE_FAILED',
         message: '2 events could not be written: no space left on device',
       });
-    expect([store.seen(idOf(2))?.delivered, await store.readAgent(AGENT)]).toEqual([true, undefined]);
+    expect([store.seen(idOf(2))?.delivered, await store.readAgent(AGENT)]).toEqual([undefined, undefined]);
     faulty.fails = () => false;
     // The agent is registered by the first group that can be written.
     await commit(store, event(4));

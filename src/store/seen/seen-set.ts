@@ -7,9 +7,8 @@
 import type { Seen } from '../../base/agent.ts';
 import { ID_BYTES, type RumorId } from '../../base/ids.ts';
 import { BUCKET_MS } from '../database/key-layout.ts';
-import type { Remembered } from '../store.ts';
 import { IdRing, type IdHashKey } from './id-ring.ts';
-import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
+import { mergeStates, tagAt, unpackSeen } from './id-record.ts';
 
 /**
  * Fair eviction applies while a full set has no id older than this: the peer that sent the most ids loses one first.
@@ -92,16 +91,9 @@ export class SeenSet {
   }
 
   /**
-   * Adds an id. If it is known, the higher hop count wins, and flags stay set.
-   * @param tag the 16-bit hash of the peer that sent the rumor
+   * Adds the id of a packed record (id-record.ts). If it is known, the higher hop count wins, and flags stay set.
    * @param bucket the current time bucket, never below that of the previous call
    */
-  merge(entry: Remembered, tag: number, bucket: number): void {
-    const state = packSeen(entry);
-    this.#merge(this.#ring.find(entry.id), state, tag, bucket);
-  }
-
-  /** Like {@link merge}, for a packed record (id-record.ts). */
   mergeRecord(bytes: Uint8Array, at: number, bucket: number): void {
     this.#merge(this.#ring.findBytes(bytes, at), bytes[at + ID_BYTES]!, tagAt(bytes, at), bucket);
   }

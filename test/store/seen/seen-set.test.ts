@@ -19,6 +19,12 @@ const entry = (id: RumorId, hops: number, delivered = false, relayed = false): R
   relayed,
 });
 
+function merge(set: SeenSet, one: Remembered, tag: number, bucket: number): void {
+  const record = new Uint8Array(ID_RECORD_BYTES);
+  writeIdRecord(record, 0, one.id, packSeen(one), tag, 0);
+  set.mergeRecord(record, 0, bucket);
+}
+
 describe('the seen-set', () => {
   test('an empty set remembers no id', () => {
     const set = new SeenSet(10, KEY);
@@ -27,49 +33,49 @@ describe('the seen-set', () => {
 
   test('merging keeps the highest hops and all flags', () => {
     const set = new SeenSet(10, KEY);
-    set.merge(entry(idOf(1), 3, true, false), 0, 0);
-    set.merge(entry(idOf(1), 1, false, false), 0, 0);
+    merge(set, entry(idOf(1), 3, true, false), 0, 0);
+    merge(set, entry(idOf(1), 1, false, false), 0, 0);
     expect(set.get(idOf(1))).toEqual({ hops: 3, delivered: true, relayed: false });
-    set.merge(entry(idOf(1), 15, false, true), 0, 0);
+    merge(set, entry(idOf(1), 15, false, true), 0, 0);
     expect(set.get(idOf(1))).toEqual({ hops: 15, delivered: true, relayed: true });
     expect(set.size).toBe(1);
   });
 
   test('equal states are the same frozen object, so a lookup allocates nothing', () => {
     const set = new SeenSet(10, KEY);
-    set.merge(entry(idOf(1), 3, true), 0, 0);
-    set.merge(entry(idOf(2), 3, true), 0, 0);
+    merge(set, entry(idOf(1), 3, true), 0, 0);
+    merge(set, entry(idOf(2), 3, true), 0, 0);
     expect(set.get(idOf(1))).toBe(set.get(idOf(2)));
     expect(Object.isFrozen(set.get(idOf(1)))).toBe(true);
   });
 
   test('a full set forgets its oldest id first', () => {
     const set = new SeenSet(3, KEY);
-    for (let n = 0; n < 3; n += 1) set.merge(entry(idOf(n), n), 0, 0);
+    for (let n = 0; n < 3; n += 1) merge(set, entry(idOf(n), n), 0, 0);
     // Merging does not make an id younger.
-    set.merge(entry(idOf(0), 9), 0, 1);
-    set.merge(entry(idOf(3), 3), 0, 1);
+    merge(set, entry(idOf(0), 9), 0, 1);
+    merge(set, entry(idOf(3), 3), 0, 1);
     expect([0, 1, 2, 3].map((n) => set.get(idOf(n))?.hops)).toEqual([undefined, 1, 2, 3]);
     expect([set.size, set.added, set.dropped]).toEqual([3, 4, 1]);
   });
 
   test('buckets expire as a whole, and later ones stay', () => {
     const set = new SeenSet(5_000, KEY);
-    for (let n = 0; n < 3_000; n += 1) set.merge(entry(idOf(n), 1), 0, Math.floor(n / 1_000));
+    for (let n = 0; n < 3_000; n += 1) merge(set, entry(idOf(n), 1), 0, Math.floor(n / 1_000));
     set.expireBefore(2);
     expect(set.size).toBe(1_000);
     expect([0, 999, 1_999].map((n) => set.get(idOf(n)))).toEqual([undefined, undefined, undefined]);
     expect([2_000, 2_999].map((n) => set.get(idOf(n))?.hops)).toEqual([1, 1]);
     set.expireBefore(9);
     expect(set.size).toBe(0);
-    set.merge(entry(idOf(1), 2), 0, 9);
+    merge(set, entry(idOf(1), 2), 0, 9);
     expect(set.get(idOf(1))?.hops).toBe(2);
   });
 
   test('a flooder pushes out only its own ids if they are younger than 24 hours', () => {
     const set = new SeenSet(1_000, KEY);
-    for (let n = 0; n < 200; n += 1) set.merge(entry(idOf(n), 1), 1 + (n % 2), 10);
-    for (let n = 1_000; n < 9_000; n += 1) set.merge(entry(idOf(n), 2), 3, 11);
+    for (let n = 0; n < 200; n += 1) merge(set, entry(idOf(n), 1), 1 + (n % 2), 10);
+    for (let n = 1_000; n < 9_000; n += 1) merge(set, entry(idOf(n), 2), 3, 11);
     expect(set.size).toBe(1_000);
     for (let n = 0; n < 200; n += 1) if (set.get(idOf(n)) === undefined) throw new Error(`lost ${n}`);
     // The flooder's latest ids are left.
@@ -82,7 +88,7 @@ describe('the seen-set', () => {
     const set = new SeenSet(1_000, KEY);
     const ids = Array.from({ length: 20_000 }, (_, n) => idOf(n));
     const forgotten = ids.filter((id, n) => {
-      set.merge(entry(id, 0), 1 + ((n * 7919) % sources), 0);
+      merge(set, entry(id, 0), 1 + ((n * 7919) % sources), 0);
       return [1, 10, 50, 100].some((back) => n > back && set.get(ids[n - back]!) === undefined);
     });
     expect(forgotten).toEqual([]);
@@ -90,25 +96,25 @@ describe('the seen-set', () => {
 
   test('an id that is 24 hours old may be pushed out by any peer', () => {
     const set = new SeenSet(1_000, KEY);
-    for (let n = 0; n < 200; n += 1) set.merge(entry(idOf(n), 1), 1, 10);
-    for (let n = 1_000; n < 1_900; n += 1) set.merge(entry(idOf(n), 2), 3, 14);
+    for (let n = 0; n < 200; n += 1) merge(set, entry(idOf(n), 1), 1, 10);
+    for (let n = 1_000; n < 1_900; n += 1) merge(set, entry(idOf(n), 2), 3, 14);
     expect([99, 100].map((n) => set.get(idOf(n))?.hops)).toEqual([undefined, 1]);
   });
 
   test('the newest id is remembered, however many peers flood the set', () => {
     const set = new SeenSet(5_000, KEY);
-    for (let n = 0; n < 3_000; n += 1) set.merge(entry(idOf(n), 1), 1, 10);
-    for (let n = 3_000; n < 12_000; n += 1) set.merge(entry(idOf(n), 1), n < 8_000 ? 2 : 10 + (n % 2_000), 10);
+    for (let n = 0; n < 3_000; n += 1) merge(set, entry(idOf(n), 1), 1, 10);
+    for (let n = 3_000; n < 12_000; n += 1) merge(set, entry(idOf(n), 1), n < 8_000 ? 2 : 10 + (n % 2_000), 10);
     expect(set.size).toBe(5_000);
     expect(set.get(idOf(11_999))?.hops).toBe(1);
   });
 
   test('the set can grow while its oldest id is in the middle of the ring', () => {
     const set = new SeenSet(5_000, KEY);
-    for (let n = 0; n < 1_000; n += 1) set.merge(entry(idOf(n), 1), 0, 0);
-    for (let n = 1_000; n < 1_020; n += 1) set.merge(entry(idOf(n), 2), 0, 1);
+    for (let n = 0; n < 1_000; n += 1) merge(set, entry(idOf(n), 1), 0, 0);
+    for (let n = 1_000; n < 1_020; n += 1) merge(set, entry(idOf(n), 2), 0, 1);
     set.expireBefore(1);
-    for (let n = 1_020; n < 4_000; n += 1) set.merge(entry(idOf(n), n % 16), 0, 2);
+    for (let n = 1_020; n < 4_000; n += 1) merge(set, entry(idOf(n), n % 16), 0, 2);
     expect(set.get(idOf(999))).toBeUndefined();
     for (let n = 1_020; n < 4_000; n += 1) if (set.get(idOf(n))?.hops !== n % 16) throw new Error(`lost ${n}`);
     expect(set.get(idOf(1_000))?.hops).toBe(2);
@@ -131,7 +137,7 @@ describe('the seen-set', () => {
   test('only the first 16 bytes of an id count', () => {
     const set = new SeenSet(10, KEY);
     const at15 = idOf(1).slice(0, 30);
-    set.merge(entry(`${at15}${'0'.repeat(34)}` as RumorId, 1), 0, 0);
+    merge(set, entry(`${at15}${'0'.repeat(34)}` as RumorId, 1), 0, 0);
     expect(set.get(`${at15}00${'f'.repeat(32)}` as RumorId)?.hops).toBe(1);
     expect(set.get(`${at15}01${'0'.repeat(32)}` as RumorId)).toBeUndefined();
   });
@@ -229,7 +235,6 @@ describe('the seen-set against a model', () => {
             if (step.type === 'nextBucket') model.bucket += 1;
             else if (step.type === 'expire')
               for (const each of [set, model]) each.expireBefore(model.bucket - step.back);
-            else if (step.type === 'merge') set.merge(step.value, 0, model.bucket);
             else set.mergeRecord(recordOf(step.value), 0, model.bucket);
             if ('value' in step) model.merge(step.value);
             return set.size - model.entries.size;

@@ -2,7 +2,9 @@
  * Group commit for one agent: batches the events of a turn into one write, and holds back their messages until it is on
  * disk. The outcomes of the events are reported in the order in which they were handled.
  */
-import type { CountReport } from '../../../base/agent.ts';
+import type { CountReport, Seen } from '../../../base/agent.ts';
+import { assert } from '../../../base/errors.ts';
+import type { RumorId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { Remembered, ValueChange, Store, TimerChange } from '../../../store/store.ts';
 import type { AgentInput, EndedEvent } from '../agent/event.ts';
@@ -20,6 +22,8 @@ interface Batch {
   readonly saves: ValueChange[];
   readonly timers: TimerChange[];
   readonly remember: Remembered[];
+  /** Those of them that the agent's log of rumors does not stand for. */
+  unlogged?: Map<RumorId, Seen>;
   bytes: number;
 }
 
@@ -73,6 +77,16 @@ export class TurnCommitBatcher {
     return this.#events > 0;
   }
 
+  /**
+   * The entry for the seen-set that an event has made, and that waits for the disk. Like a saved value, it is visible
+   * only to the agent's later events, which fail with it.
+   */
+  unwritten(id: RumorId): Seen | undefined {
+    if (this.#events === 0) return undefined;
+    const batch = this.#open?.unlogged?.has(id) ? this.#open : this.#written.findLast((one) => one.unlogged?.has(id));
+    return batch?.unlogged?.get(id);
+  }
+
   /** Adds an event to the next {@link write}. An event without changes only waits for the events before it. */
   commit(ended: EndedEvent): void {
     const isChange = this.#isChange(ended);
@@ -100,7 +114,10 @@ export class TurnCommitBatcher {
     if (event.handler === 'onWake') batch.timers.push({ wire: event.wire, atMs: undefined });
     for (const timer of result.timers) batch.timers.push(timer);
     if (!this.#keepsRumors) return;
-    for (const rumor of result.remember) batch.remember.push(rumor);
+    for (const rumor of result.remember) {
+      batch.remember.push(rumor);
+      if (!rumor.relayed) (batch.unlogged ??= new Map()).set(rumor.id, rumor);
+    }
     if (event.handler === 'onRumor') batch.remember.push(heardOf(event));
   }
 
@@ -123,13 +140,22 @@ export class TurnCommitBatcher {
 
   /** Completes the oldest batch, since the store answers in the order of the appends. */
   readonly #done = (error?: Error): void => {
-    const { events, bytes, count: all, counted } = this.#written.shift()!;
+    const batch = this.#written.shift();
+    assert(batch !== undefined, 'the store answers each append once');
+    // The store fails all that it was given. The events since then have read the failed changes, too.
+    const dependent = error !== undefined && this.#written.length === 0 ? this.#open : undefined;
+    if (dependent !== undefined) this.#open = undefined;
+    this.#end(batch, error);
+    if (dependent !== undefined) this.#end(dependent, error);
+  };
+
+  #end({ events, bytes, count: all, counted }: Batch, error: Error | undefined): void {
     this.#bytes -= bytes;
     this.#events -= all;
     if (error === undefined)
       for (const what of COUNTS) if (counted[what] > 0) this.#report({ type: 'counted', what, count: counted[what] });
     for (const each of events) this.#ended(each, error);
-  };
+  }
 }
 
 function newBatch(): Batch {
