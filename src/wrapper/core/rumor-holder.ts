@@ -2,6 +2,7 @@
  * The base of both kinds of proxy passing: a node holds a rumor until it knows that the rumor was published, and
  * meanwhile behaves as if it had never seen it. Sans-I/O.
  */
+import { assert } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { GossipContext } from './gossip-context.ts';
 import { HeldRumors, type HeldLimits, type HeldRoute, type HeldRumor, type Walk } from './held-rumors.ts';
@@ -36,10 +37,9 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
 
   /**
    * Holds a rumor. One that is already held came back in a loop.
-   * @param isBeingDelivered the agent is about to receive the rumor, and {@link delivered} follows
    * @returns whether the rumor goes to a proxy first
    */
-  abstract take(given: Passed<Body>, isBeingDelivered?: boolean): boolean;
+  abstract take(given: Passed<Body>): boolean;
 
   abstract publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void;
 
@@ -86,10 +86,12 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
     return this.held.get(id)?.delivered === true;
   }
 
-  /** Records on disk that the local agent has received a rumor which this node holds for proxy passing. */
+  /** Call it in the event that ends the delivery. Any earlier, a timer could save the mark, and a close lose the rumor. */
   delivered(id: RumorId): void {
     const rumor = this.held.get(id);
-    if (rumor !== undefined) this.save(rumor);
+    if (rumor === undefined) return;
+    rumor.delivered = true;
+    this.save(rumor);
   }
 
   /** Stops holding a rumor, without publishing it. */
@@ -105,10 +107,7 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
   }
 
   protected publish({ id, hops, body, from, delivered }: Passed<Body>): void {
-    const { config } = this.context;
-    if (config.hops > 0)
-      return this.context.emit({ type: 'Publish', id, hops, body, from, had: delivered, isHidden: true });
-    this.context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
-    if (!delivered) this.context.emit({ type: 'Deliver', id, from, body });
+    assert(this.context.config.hops > 0, 'held rumors rest while `hops` is 0');
+    this.context.emit({ type: 'Publish', id, hops, body, from, had: delivered, isHidden: true });
   }
 }
