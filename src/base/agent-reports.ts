@@ -9,8 +9,8 @@ import type { PeerId, RumorId } from './ids.ts';
  */
 export interface CountReport {
   readonly type: 'counted';
-  /** The counter that rises by `count`. */
-  readonly what: 'published' | 'received' | 'relayed';
+  /** The counter that rises by `count`. `blocked` counts the waiting messages that a block of their sender drops. */
+  readonly what: 'published' | 'received' | 'relayed' | 'blocked';
   readonly count: number;
 }
 

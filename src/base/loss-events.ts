@@ -34,6 +34,7 @@ const MISSED = {
   'not-at-relay': 'the relay does not have them',
   'device-removed': 'their device was removed before they were read',
   unblocked: 'they were skipped at the relay some time after an unblock, so some may be from after it',
+  blocked: 'a blocked peer had brought them, and no friend had signed them',
   overtaken: 'later ones have stopped waiting for them, and they may still arrive',
   'reply-room': 'a reply has found no room. Remove some of the replies that came the same way',
   'reply-key': 'a reply waits for a key or a way that the backup lacks',

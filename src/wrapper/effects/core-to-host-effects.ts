@@ -45,6 +45,7 @@ export const COUNTED: Readonly<Record<CountReport['what'], CountEffect>> = {
   published: counted('published'),
   received: counted('received'),
   relayed: counted('relayed'),
+  blocked: counted('blocked'),
 };
 
 function counted(what: CountReport['what']): CountEffect {

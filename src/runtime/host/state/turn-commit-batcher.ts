@@ -27,7 +27,7 @@ interface Batch {
   bytes: number;
 }
 
-const COUNTS = ['published', 'received', 'relayed'] as const;
+const COUNTS = ['published', 'received', 'relayed', 'blocked'] as const;
 
 export class TurnCommitBatcher {
   readonly #agent: string;
@@ -159,7 +159,7 @@ export class TurnCommitBatcher {
 }
 
 function newBatch(): Batch {
-  const counted = { published: 0, received: 0, relayed: 0 };
+  const counted = { published: 0, received: 0, relayed: 0, blocked: 0 };
   return { events: [], count: 0, counted, saves: [], timers: [], remember: [], bytes: 0 };
 }
 

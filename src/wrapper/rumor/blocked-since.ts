@@ -1,0 +1,23 @@
+/** Applies a block to a message that arrived before it, and still waits for the app. */
+import type { Bowl, Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { COUNTED } from '../effects/core-to-host-effects.ts';
+
+/**
+ * A friend's signed message is spared although a blocked peer has brought it, since the friend's own copy counts as a
+ * duplicate. Any other message from that peer may be the peer's, under a new key or none. It may also be a friend's,
+ * so it is counted.
+ * @param by the author, if the message is signed
+ * @returns the effects of dropping the message; `undefined` if the app may get it
+ */
+export function dropIfBlocked(
+  src: PeerId | undefined,
+  by: PeerId | undefined,
+  { trust, group }: Pick<Bowl, 'trust' | 'group'>,
+): readonly Effect[] | undefined {
+  // A group knows no blocks.
+  if (group !== undefined) return undefined;
+  if (by !== undefined && trust?.isBlocked(by) === true) return [];
+  if (src === undefined || trust?.isBlocked(src) !== true) return undefined;
+  return by !== undefined && trust.listed?.('targets')?.includes(by) === true ? undefined : [COUNTED.blocked];
+}
