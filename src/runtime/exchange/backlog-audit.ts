@@ -101,7 +101,7 @@ export class BacklogAudit {
 
   #audit(id: string, account: Account): void {
     const pal = this.#peers.get(id);
-    const hasBacklog = pal?.isDurable === true;
+    const hasBacklog = pal?.hasBacklog === true;
     const to = hasBacklog ? pal.cursor : this.#rumors.last;
     if (to <= account.auditedTo) return;
     const rumors = this.#rumors;
@@ -120,7 +120,7 @@ export class BacklogAudit {
   #lapsed(id: string, account: Account, slot: number): void {
     const number = this.#numberOf(slot);
     // One device of a person stands for all.
-    const isLapsed = (device: string): boolean => this.#accounts.has(device) && !this.#peers.get(device)?.isDurable;
+    const isLapsed = (device: string): boolean => this.#accounts.has(device) && !this.#peers.get(device)?.hasBacklog;
     if (!this.#port.devicesOf(id).some((other) => other < id && isLapsed(other)))
       this.#port.count(number, account.lapse, id);
     account.isTold = account.lapse === 'not-mutual' || account.lapse === 'many-friends';

@@ -49,7 +49,7 @@ export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicP
  * subscribers, and the offline pals for whom this node retains rumors.
  */
 export function waitingFor(peers: TopicPeers): readonly PeerExplanation[] {
-  const listeners = peers.devices().filter(({ isSubscriber: isTold, isDurable: isOwed }) => isTold || isOwed);
+  const listeners = peers.devices().filter(({ isSubscriber, hasBacklog }) => isSubscriber || hasBacklog);
   return listeners.map(({ id, isSubscriber: isTold }) => ({
     peer: id as PeerId,
     state: isTold ? 'waiting' : 'away',
@@ -62,7 +62,7 @@ export function metricsOf(peers: TopicPeers): readonly PeerMetrics[] {
   return peers.devices().map((peer) => {
     const { id, told, heard, copies, spared } = peer;
     // A pal who has never subscribed may never run the app.
-    const waiting = peer.isAwaited ? 0 : peers.waitingFor(peer);
+    const waiting = peer.backlog === 'awaited' ? 0 : peers.waitingFor(peer);
     return { peer: id as PeerId, told, heard, copies, spared, waiting };
   });
 }
@@ -91,15 +91,15 @@ function stateAt(
 
 /** Explains why a peer is still missing the rumor; `undefined` if the peer has no subscription. */
 function next(
-  { isSubscriber: isTold, isDurable: isOwed, isAwaited, since, hasRoom }: Peer,
+  { isSubscriber: isTold, hasBacklog, backlog, since, hasRoom }: Peer,
   slot: number,
   rumors: RumorTable<unknown>,
   stops: WhyNot | undefined,
 ): PeerState | undefined {
-  if (!isTold && !isOwed) return undefined;
+  if (!isTold && !hasBacklog) return undefined;
   if (stops !== undefined) return { state: 'refused', reason: stops };
   if (rumors.numbers[slot]! <= since) return { state: 'refused', reason: 'came-later' };
-  if (!isTold) return { state: 'away', ...(isAwaited && { reason: 'offline' }) };
+  if (!isTold) return { state: 'away', ...(backlog === 'awaited' && { reason: 'offline' }) };
   if (rumors.hold[slot] === Hold.waits) return { state: 'waiting', reason: 'passing' };
   return hasRoom ? { state: 'waiting' } : { state: 'waiting', reason: 'no-room' };
 }

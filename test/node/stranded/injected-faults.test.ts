@@ -1,4 +1,4 @@
-/** The audit finds losses whose causes it does not know. Each fault loses two lines for Bob. */
+/** The audit notices a cursor or a backlog that passes a logged message without an Ack. Each fault loses two lines for Bob. */
 import { describe, expect, jest, test } from '@jest/globals';
 import { Exchange } from '../../../src/runtime/exchange/exchange.ts';
 import type { Peer } from '../../../src/runtime/exchange/peer.ts';
@@ -8,11 +8,11 @@ type Fault = (exchange: Exchange<never>, bob: Peer) => void;
 
 /** When each fault strikes: before or after Bob's subscription begins, or after it ends. */
 const FAULTS: readonly (readonly [string, 'returning' | 'returned' | 'left', Fault])[] = [
-  ['his return ends the backlog', 'returning', (_, bob) => (bob.isDurable = false)],
+  ['his return ends the backlog', 'returning', (_, bob) => Object.assign(bob, { backlog: 'none' })],
   ['his return moves the cursor', 'returning', ({ last }, bob) => (bob.cursor = last)],
   ['the sender skips old rumors', 'returned', ({ last }, bob) => (bob.next = last + 1)],
   ['a lost link ends the backlog', 'left', (exchange, bob) => exchange.endDurableSubscription(bob)],
-  ['a lost link clears a flag', 'left', (_, bob) => (bob.isDurable = false)],
+  ['a lost link changes the state of the backlog', 'left', (_, bob) => Object.assign(bob, { backlog: 'none' })],
 ];
 
 describe.each([

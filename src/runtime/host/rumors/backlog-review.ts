@@ -32,7 +32,7 @@ export class BacklogReview {
     const { backlogs, fates, last } = this.#io.exchange;
     const { clock, friends, runner } = this.#port;
     const known = this.#io.exchange.known(id);
-    if (known?.isBarred === true) backlogs.readmit(known);
+    if (known?.backlog === 'barred') backlogs.readmit(known);
     if (!runner.traits.awaitsPals) return;
     if (backlogs.mayAwait(id)) {
       const pal = this.#io.exchange.peer(id, true);
@@ -40,7 +40,7 @@ export class BacklogReview {
       backlogs.inherit(pal, this.#siblingsOf(id));
     }
     const pal = this.#io.exchange.known(id);
-    const start = pal?.isDurable === true ? pal.cursor : last;
+    const start = pal?.hasBacklog === true ? pal.cursor : last;
     if (friends.isOwn(id)) fates.friends.close(id);
     else fates.friends.open(id, start, backlogs.hasRoomFor(id) ? 'unexplained' : 'many-friends');
   }
@@ -50,7 +50,7 @@ export class BacklogReview {
     const pal = this.#io.exchange.known(id);
     const isOwn = this.#port.friends.isOwn(id);
     if (isOwn) fates.friends.close(id);
-    if (pal?.isDurable === true) backlogs.bar(pal, standing === 'excluded' ? 'excluded' : 'parted');
+    if (pal?.hasBacklog === true) backlogs.bar(pal, standing === 'excluded' ? 'excluded' : 'parted');
     if (standing === 'left' && !isOwn) fates.friends.open(id, last, 'not-mutual');
     else fates.friends.close(id);
   }

@@ -48,7 +48,7 @@ export class ObjectExchangeAdapter implements ObjectExchange {
   }
 
   get newestSubscription(): number {
-    const subscribers = this.#exchange.peers.devices().filter((peer) => peer.isSubscriber || peer.isDurable);
+    const subscribers = this.#exchange.peers.devices().filter((peer) => peer.isSubscriber || peer.hasBacklog);
     return Math.max(-1, ...subscribers.map(({ since }) => since));
   }
 
