@@ -255,7 +255,8 @@ export class SharedTopic {
     app.published$.subscribe((published) => {
       if (this.#publishing.has(published.id)) this.#publishing.set(published.id, published);
     });
-    app.events$.subscribe(({ name, peer, reason }) => {
+    app.events$.subscribe(({ name, peer, reason, count = 0 }) => {
+      if (name === 'missed') this.#events.next({ type: 'Missed', count });
       if (name !== 'watch-refused' || reason !== 'overloaded') return;
       const event = { type: 'Refused', peer: peer!, reason } as const;
       this.refusals();

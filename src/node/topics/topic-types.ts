@@ -70,7 +70,7 @@ export type TopicEvent =
   | { readonly type: 'Lagged'; readonly count: number; readonly subscription: TopicSubscription }
   /**
    * `count` messages were dropped: they came while nothing on this node was subscribed to the topic's messages, and
-   * exceeded `limits.maxUnread`.
+   * exceeded `limits.maxUnread`. Or a neighbour's log dropped them before they had crossed a slow link.
    */
   | { readonly type: 'Missed'; readonly count: number }
   /**

@@ -1,4 +1,4 @@
-/** The rumors that a topic's log has dropped before one pal had them, until the pal is known to be told. Sans-I/O. */
+/** The rumors that a topic's log has dropped before one peer had them, until the peer is known to be told. Sans-I/O. */
 import { keyOf } from './rumor-frame-format.ts';
 
 export interface LossCounts {
