@@ -23,6 +23,14 @@ export interface Stranded {
   readonly count: number;
 }
 
+/** The own rumors between two numbers wait for a first reader, and no pal's cursor says so. Saved as JSON. */
+export interface Unrecorded {
+  readonly first: number;
+  readonly last: number;
+  /** Whether a subscriber may have got them. */
+  readonly mayBeSent: boolean;
+}
+
 export interface FatesPort {
   /** Whether the app itself offers the rumor to a later subscriber, as it does an item or a logged call. */
   catchesUp?(id: Uint8Array): boolean;
@@ -39,6 +47,8 @@ export class OwnFates {
   readonly #port: FatesPort;
   /** The rumors that no peer has, by ascending number, each with whether the end of a backlog has counted it. */
   readonly #open = new Map<number, boolean>();
+  /** The open rumors that no backlog had at their publication, ascending. {@link unrecorded} trims both ends. */
+  readonly #outsideBacklogs: number[] = [];
   readonly #counts = new Map<string, Stranded>();
   /** No later rumor was sent to a subscriber that has left. */
   #sentTo = 0;
@@ -79,8 +89,27 @@ export class OwnFates {
     return this.#open.get(number) === false && this.#stateOf(number) !== 'confirmed' && !this.#catchesUp(number);
   }
 
-  published(number: number): void {
+  /** The part of the open rumors that the disk must note, since a start would otherwise take them for judged. */
+  get unrecorded(): Unrecorded | undefined {
+    const numbers = this.#outsideBacklogs;
+    while (numbers.length > 0 && !this.isUnheard(numbers[0] ?? 0)) numbers.shift();
+    while (numbers.length > 1 && !this.isUnheard(numbers.at(-1) ?? 0)) numbers.pop();
+    const first = numbers[0];
+    if (first === undefined) return undefined;
+    const mayBeSent = first <= this.#sentTo || this.#peers.devices().some(({ isSubscriber }) => isSubscriber);
+    return { first, last: numbers.at(-1) ?? first, mayBeSent };
+  }
+
+  /** Whether the rumor is an own one that any new subscriber still gets, and that no count includes. */
+  awaitsNewcomer(number: number): boolean {
+    if (number <= this.#log.privateTo || this.#open.get(number) !== false) return false;
+    return this.#log.rumors.readers.of(number) === undefined && !this.#catchesUp(number);
+  }
+
+  /** @param mayBeNoted whether the disk may say that this node is the rumor's author */
+  published(number: number, mayBeNoted: boolean): void {
     this.#open.set(number, false);
+    if (mayBeNoted && this.#waitsOutsideBacklogs(number)) this.#outsideBacklogs.push(number);
     this.#firstOfRun = Math.min(this.#firstOfRun, number);
     this.newest = number;
     this.friends.published(number);
@@ -91,17 +120,24 @@ export class OwnFates {
     this.#open.delete(number);
   }
 
-  /** Ends recovery. Earlier runs have judged all rumors that are in no backlog. */
-  restored(): void {
+  /** Ends recovery. Earlier runs have judged all rumors that are neither in a backlog nor `unrecorded`. */
+  restored(unrecorded: Unrecorded | undefined): void {
     const { rumors } = this.#log;
     const pals = this.#peers.devices();
-    const first = Math.min(...pals.map(({ cursor }) => cursor)) + 1;
+    const { first, last, mayBeSent } = unrecorded ?? { first: Infinity, last: 0, mayBeSent: false };
+    const backlogsFrom = Math.min(...pals.map(({ cursor }) => cursor)) + 1;
     const devicesOf = this.#peers.readerIndex();
-    for (let number = rumors.from(first); number <= rumors.last; number = rumors.from(number + 1)) {
+    const from = Math.min(first, backlogsFrom);
+    for (let number = rumors.from(from); number <= rumors.last; number = rumors.from(number + 1)) {
+      if (rumors.source[rumors.slotOf(number)] !== 0) continue;
       const readers = rumors.readers.of(number);
-      const isInBacklog = readers === undefined || devicesOf(readers).some(({ cursor }) => cursor < number);
-      if (rumors.source[rumors.slotOf(number)] === 0 && isInBacklog) this.#open.set(number, false);
+      const isOutside = readers === undefined && number >= first && number <= last;
+      const isInBacklog =
+        readers === undefined ? number >= backlogsFrom : devicesOf(readers).some(({ cursor }) => cursor < number);
+      if (isOutside) this.#outsideBacklogs.push(number);
+      if (isOutside || isInBacklog) this.#open.set(number, false);
     }
+    if (mayBeSent) this.#sentTo = last;
     this.friends.published(rumors.last);
     for (const { id, cursor } of pals) this.friends.open(id, cursor, 'unexplained');
   }
@@ -158,6 +194,16 @@ export class OwnFates {
     else if (this.#open.get(number) === false) this.#count(number, this.#whyUnheard(number));
     this.#open.delete(number);
     return true;
+  }
+
+  /** A broadcast that is due to nobody, and that no newcomer gets, is counted in the turn of its write. */
+  #waitsOutsideBacklogs(number: number): boolean {
+    let mayArrive = this.#log.isPublic;
+    for (const { id, hasBacklog, isSubscriber } of this.#peers.all()) {
+      if (hasBacklog && id !== OUTBOX) return false;
+      mayArrive ||= isSubscriber;
+    }
+    return mayArrive && this.#log.rumors.readers.of(number) === undefined && !this.#catchesUp(number);
   }
 
   #whyUnheard(number: number): Fate {

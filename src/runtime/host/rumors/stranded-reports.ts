@@ -19,8 +19,8 @@ export class StrandedReports {
     this.#io = io;
   }
 
-  /** Reports the counts since the last call. */
-  flush(): void {
+  /** Reports the counts since the last call. @returns whether the audit had any */
+  flush(): boolean {
     const { fates, losses } = this.#io.exchange;
     // The log has lost the ids of these rumors, and some may have been versions of items.
     if (losses.unheard > 0 && !this.#io.catchesUpAll) {
@@ -28,7 +28,9 @@ export class StrandedReports {
       this.#report({ fate, peer: undefined, count: losses.unheard });
     }
     losses.unheard = 0;
-    for (const stranded of fates.take()) this.#report(stranded);
+    const counts = fates.take();
+    for (const stranded of counts) this.#report(stranded);
+    return counts.length > 0;
   }
 
   /** Reports the rumors that no friend and no relay has at the app's close. */
