@@ -1,11 +1,14 @@
 /**
- * The messages that reach an agent without `onAgent` before its app has subscribed to `received$`. They count as
- * delivered, so nothing else would bring them again.
+ * Holds the messages that reach an agent without `onAgent` before its app has subscribed to `received$`, and reports
+ * those that nobody reads. They count as delivered, so nothing else would bring them again.
  */
 import type { Observable, Subscriber } from 'rxjs';
-import type { Rumor } from '../base/agent.ts';
+import type { AgentEvent, Mark, Rumor } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
+import { laggedEvent } from '../base/loss-events.ts';
+import { BoundedCounters, shouldReport } from '../base/util/bounded-counters.ts';
 import { BACKLOG_MS, sizeOf, UnreadQueue, type UnreadLimits } from '../base/util/unread-queue.ts';
+import { GOSSIP_UNKNOWN } from '../marks/name-validation.ts';
 
 const liveStreams = new WeakMap<object, unknown>();
 
@@ -22,37 +25,68 @@ export function liveOf<Stream extends Observable<unknown>>(received$: Stream): S
 
 export class ReceivedBacklog {
   readonly #clock: Clock;
+  readonly #report: (event: AgentEvent) => void;
+  readonly #unread = new BoundedCounters();
   #queue: UnreadQueue<Rumor> | undefined;
   #untilMs = Infinity;
+  /** The app's subscribers, without those of {@link liveOf}. */
+  #readers = 0;
 
-  constructor(limits: UnreadLimits, clock: Clock) {
+  constructor(limits: UnreadLimits, clock: Clock, report: (event: AgentEvent) => void) {
     this.#clock = clock;
+    this.#report = report;
     this.#queue = new UnreadQueue(limits, ({ data }) => sizeOf(data));
-  }
-
-  get isOpen(): boolean {
-    if (this.#queue !== undefined && this.#clock.now() > this.#untilMs) this.#queue = undefined;
-    return this.#queue !== undefined;
   }
 
   started(): void {
     this.#untilMs = this.#clock.now() + BACKLOG_MS;
   }
 
+  /** Reports are sampled once the backlog has ended, since a node may only forward. */
   push(rumor: Rumor): void {
-    if (this.isOpen) this.#queue!.push(rumor);
+    const queue = this.#openQueue();
+    if (queue !== undefined) return queue.push(rumor);
+    if (this.#readers > 0 || !needsReader(rumor)) return;
+    const count = this.#unread.add(rumor.mark);
+    if (shouldReport(count)) this.#reportUnheard(rumor.mark, count, [rumor]);
   }
 
-  /**
-   * Emits the backlog. If the subscriber leaves midway, as `firstValueFrom` does, the rest waits for the next.
-   * @returns the number of messages that did not fit
-   */
-  handTo(subscriber: Subscriber<Rumor>): number {
-    if (!this.isOpen) return 0;
-    const queue = this.#queue!;
+  /** Emits the backlog. If the subscriber leaves midway, as `firstValueFrom` does, the rest waits for the next. */
+  handTo(subscriber: Subscriber<Rumor>): void {
+    this.#readers += 1;
+    subscriber.add(() => (this.#readers -= 1));
+    const queue = this.#openQueue();
+    if (queue === undefined) return;
     this.#queue = undefined;
     while (queue.length > 0 && !subscriber.closed) subscriber.next(queue.shift()!);
     if (queue.length > 0) this.#queue = queue;
-    return queue.takeLost();
+    const count = queue.takeLost();
+    if (count > 0) this.#report(laggedEvent('no-subscriber', { count }));
   }
+
+  /** Drops the backlog. The event of the oldest message's mark also counts those that did not fit. */
+  end(): void {
+    const unread = this.#queue?.takeAll().filter(needsReader) ?? [];
+    const overflow = this.#queue?.takeLost() ?? 0;
+    this.#queue = undefined;
+    for (const mark of new Set(unread.map((rumor) => rumor.mark))) {
+      const rumors = unread.filter((rumor) => rumor.mark === mark);
+      this.#reportUnheard(mark, rumors.length + (mark === unread[0]?.mark ? overflow : 0), rumors);
+    }
+  }
+
+  #openQueue(): UnreadQueue<Rumor> | undefined {
+    if (this.#queue !== undefined && this.#clock.now() > this.#untilMs) this.end();
+    return this.#queue;
+  }
+
+  #reportUnheard(mark: Mark, count: number, value: readonly Rumor[]): void {
+    const reason = `\`${mark}\` arrived while nothing read \`received$\`. Subscribe right after \`node.run\`.`;
+    this.#report({ name: 'unheard', method: mark, reason, count, value });
+  }
+}
+
+/** The node stores an item, and has reported a message that it cannot read. */
+function needsReader({ mark, address }: Rumor): boolean {
+  return address === undefined && mark !== GOSSIP_UNKNOWN;
 }
