@@ -58,7 +58,7 @@ test('a close prints what `incoming` held, since no sender repeats it', async ()
   await sender.publish('line', PRIVATE);
   await town.pass(2_000);
   await town.until(receiver.close());
-  expect(printed).toEqual([expect.stringContaining('1 message lost (`operator-dropped`: `incoming` ended')]);
+  expect(printed).toEqual([expect.stringContaining('1 message may be lost (`operator-dropped`: `incoming` ended')]);
 });
 
 test('`explain` names a wrong clock until a link succeeds', async () => {
