@@ -1,6 +1,6 @@
 /** Handlers that return a promise: quick ones share their writes, and all run one at a time. */
 import { expect, test } from '@jest/globals';
-import { circleOf, lines } from './circle.ts';
+import { circleOf, lines, type Scene } from './circle.ts';
 
 test('a backlog for a handler that settles at once takes a write for many messages, and keeps its order', async () => {
   const { circle, ann, bob } = await circleOf('ann-bob', { bob: { handle: () => Promise.resolve() } });
@@ -12,7 +12,7 @@ test('a backlog for a handler that settles at once takes a write for many messag
 });
 
 test('a slow handler has its record on disk before the next one ends, so a kill repeats only the running one', async () => {
-  const { circle, ann, bob } = await circleOf('ann-bob', { bob: { handle: () => circle.nap(2_000) } });
+  const { circle, ann, bob }: Scene = await circleOf('ann-bob', { bob: { handle: () => circle.nap(2_000) } });
   await ann.say(lines(6));
   await circle.pass(6_500);
   expect(bob.heard).toEqual(lines(3));

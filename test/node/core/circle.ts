@@ -1,7 +1,18 @@
 /** People with one device each and no relay, on a manual clock. Their disks can fail, and their processes be killed. */
 import { EventEmitter } from 'node:events';
 import { MemoryLevel } from 'memory-level';
-import { defineMarks, handlers, withGossip, type GossipApp, type HearsayNode } from '../../../src/index.ts';
+import {
+  defineMarks,
+  handlers,
+  withGossip,
+  type Agent,
+  type AgentEvent,
+  type Bowl,
+  type GossipApp,
+  type HearsayNode,
+  type NodeEvent,
+  type PeerId,
+} from '../../../src/index.ts';
 import { PROBLEMS } from '../../../src/node/problems/problems-option.ts';
 import { newRemains, type Remains, type TestOptions } from '../../support/nodes.ts';
 import { People } from '../status/lists.ts';
@@ -15,6 +26,9 @@ export const [AUTHOR, FOLLOWER] = [{ tell: 'pals' }, { hear: 'targets' }] as con
 
 export const lines = (count: number, prefix = 'line') => Array.from({ length: count }, (_, at) => `${prefix} ${at}`);
 
+type Batch = (operations: readonly { value?: Uint8Array }[], options: object) => Promise<void>;
+const { _batch: write } = MemoryLevel.prototype as unknown as { _batch: Batch };
+
 /** A database whose writes can be counted, refused and held up. */
 export class Disk extends MemoryLevel {
   writes = 0;
@@ -22,16 +36,17 @@ export class Disk extends MemoryLevel {
   /** Called as a write begins. It can fail the write, or hold it up with a promise. */
   beforeWrite: ((bytes: number) => unknown) | undefined;
 
-  async _batch(operations, options) {
+  async _batch(...[operations, options]: Parameters<Batch>): Promise<void> {
     this.writes += 1;
     await this.beforeWrite?.(operations.reduce((sum, { value }) => sum + (value?.length ?? 0), 0));
     if (this.isFull) throw new Error('No space left on device');
-    return super._batch(operations, options);
+    return write.call(this, operations, options);
   }
 
   async copy(): Promise<Disk> {
-    const [copy, view] = [new Disk(), { keyEncoding: 'view', valueEncoding: 'view' }];
+    const view = { keyEncoding: 'view', valueEncoding: 'view' };
     const entries = await this.iterator(view).all();
+    const copy = new Disk();
     await copy.batch(
       entries.map(([key, value]) => ({ type: 'put', key, value })),
       view,
@@ -44,26 +59,31 @@ export class Disk extends MemoryLevel {
 export interface Program {
   /** `bare` wraps `{}`, and reads `received$`. */
   readonly form?: 'handlers' | 'emitter' | 'agent' | 'bare';
+  /** Beside `line`. */
   readonly marks?: Record<string, object | undefined>;
   /** Runs in the handler, which has heard the line once that has ended. An agent performs the effects of the result. */
-  readonly handle?: (text: string, bowl: never) => unknown;
+  readonly handle?: ((text: string, bowl: Bowl) => unknown) | undefined;
   /** An agent's further handlers. */
-  readonly agent?: (marks: ReturnType<typeof defineMarks>) => object;
+  readonly agent?: Agent;
   readonly listens?: boolean;
-  readonly limits?: TestOptions['limits'];
+  readonly limits?: NonNullable<TestOptions['limits']>;
   readonly [option: string]: unknown;
 }
+
+/** The forms differ in their types, and the tests choose them at run time. */
+const wrap = withGossip as (app: object, options: object) => Agent;
 
 export class Person {
   readonly name: string;
   readonly heard: string[] = [];
-  readonly events: any[] = [];
+  /** Those of the app and of the node, which get their `type` as `name`. */
+  readonly events: AgentEvent[] = [];
   /** The people whose addresses this one knows. */
   readonly contacts: Person[] = [];
   program: Program;
   disk = new Disk();
   node!: HearsayNode;
-  app!: GossipApp<any>;
+  app!: GossipApp;
   /** Calls the sending method of `handlers`. */
   send!: (text: string) => void;
   /** Adds the emitter's listener, or subscribes to `received$`. */
@@ -71,7 +91,7 @@ export class Person {
   readonly #circle: Circle;
   readonly #remains: Remains;
   /** Each process is a host of its own, so that a killed one can stay cut off. */
-  #process = { host: '', isKilled: false };
+  #process = { host: 'unstarted', isKilled: false };
   #starts = 0;
 
   constructor(circle: Circle, name: string, program: Program) {
@@ -81,7 +101,7 @@ export class Person {
     this.#remains = newRemains(name);
   }
 
-  get id() {
+  get id(): PeerId {
     return this.#remains.identity.id;
   }
 
@@ -93,7 +113,8 @@ export class Person {
   async start(update: Program = {}): Promise<void> {
     this.program = { ...this.program, ...update };
     const process = (this.#process = { host: `${this.name}-${(this.#starts += 1)}`, isKilled: false });
-    const note = (event: unknown): unknown => process.isKilled || this.events.push(event);
+    const note = (event: AgentEvent | NodeEvent): unknown =>
+      process.isKilled || this.events.push('type' in event ? ({ ...event, name: event.type } as AgentEvent) : event);
     const bootstrap = this.contacts.map((one) => one.#remains.listen);
     const options = { bootstrap, limits: this.program.limits ?? {}, [PROBLEMS]: {} };
     const start = async (): Promise<void> => {
@@ -101,43 +122,45 @@ export class Person {
       this.node.events$.subscribe(note);
       this.app = (await this.node.run('chat', this.#wrap())) as never;
       this.app.events$.subscribe(note);
-      if (this.program.form !== 'handlers' && this.program.listens !== false) this.listen();
+      if (this.program.form === 'bare' && this.program.listens !== false) this.listen();
     };
     await this.#circle.until(start());
   }
 
-  #wrap() {
-    const { form, marks: changed, handle, agent, listens: _listens, limits: _limits, ...config } = this.program;
+  #wrap(): Agent {
+    const { form, marks: changed, handle, agent, listens, ...config } = this.program;
+    delete config.limits;
     const process = this.#process;
-    const all = Object.entries({ line: { schema: String }, ...changed }).filter(([, rule]) => rule !== undefined);
-    const got = (data, bowl?) => {
-      const text = String(data.text ?? data).trim();
-      const heard = (result) => (process.isKilled || this.heard.push(text), result);
-      const result = handle?.(text, bowl as never);
+    const rules = Object.entries({ line: { schema: String }, ...changed }).filter(([, rule]) => rule !== undefined);
+    const events = Object.fromEntries(rules);
+    const got = (data: unknown, bowl?: unknown): unknown => {
+      const text = String((data as { text?: string }).text ?? data).trim();
+      const heard = (result: unknown): unknown => (process.isKilled || this.heard.push(text), result);
+      const result = handle?.(text, bowl as Bowl);
       return result instanceof Promise ? result.then(heard) : heard(result);
     };
-    const events = Object.fromEntries(all);
-    this.listen = () => void (form === 'bare' && this.app.received$.subscribe(({ data }) => got(data)));
     if (form === 'handlers') {
-      const chat = { got, send(_text: string) {} };
-      const methods = all.map(([mark]) => [mark, { receive: 'got', ...(mark === 'line' && { send: 'send' }) }]);
+      const chat = { got, send: (text: string): void => void text };
+      const methods = rules.map(([mark]) => [mark, { receive: 'got', ...(mark === 'line' && { send: 'send' }) }]);
       this.send = (text) => chat.send(text);
-      return withGossip(handlers(chat, Object.fromEntries(methods)), { events, ...config });
+      return wrap(handlers(chat, Object.fromEntries(methods) as never), { events, ...config });
     }
     if (form === 'emitter') {
       const emitter = new EventEmitter();
-      this.listen = () => all.forEach(([mark]) => emitter.on(mark, (data) => void got(data)));
-      return withGossip(emitter, { events, ...config });
+      this.listen = () => rules.forEach(([mark]) => emitter.on(mark, (data) => void got(data)));
+      if (listens !== false) this.listen();
+      return wrap(emitter, { events, ...config });
     }
     const marks = defineMarks(events);
-    const onAgent = (wire, sign, bowl) => {
+    const onAgent: Agent['onAgent'] = (wire, sign, bowl) => {
       const message = marks.heard(wire, sign);
-      return message !== undefined && message.mark in events ? got(message.data, bowl) : undefined;
+      return message !== undefined && message.mark in events ? (got(message.data, bowl) as never) : undefined;
     };
-    return withGossip(form === 'bare' ? {} : { onAgent, ...agent?.(marks) }, { marks, ...config });
+    this.listen = () => void this.app.received$.subscribe(({ data }) => got(data));
+    return wrap(form === 'bare' ? {} : { onAgent, ...agent }, { marks, ...config });
   }
 
-  /** Publishes in one turn. */
+  /** Publishes one message, or each of a list in one turn. */
   say(data: unknown, mark = 'line'): Promise<unknown> {
     return this.#circle.until(Promise.all([data].flat().map((one) => this.app.publish(mark, one))));
   }
@@ -159,15 +182,17 @@ export class Person {
     printed.length = length;
   }
 
-  /** The events of this name, each as its `value` if that is a code, and its count. */
-  told(name: string): readonly string[] {
-    const events = this.events.filter((event) => (event.name ?? event.type) === name);
-    return events.map(({ value, count = 1 }) => (typeof value === 'string' ? `${value} ${count}` : `${count}`));
+  named(name: string): readonly AgentEvent[] {
+    return this.events.filter((event) => event.name === name);
   }
 
-  /** The sum of the counts in the events of this name. */
+  /** The events of this name, each as its `value` if that is a code, and its count. */
+  told(name: string): readonly string[] {
+    return this.named(name).map(({ value, count = 1 }) => (typeof value === 'string' ? `${value} ${count}` : `${count}`));
+  }
+
   counted(name: string): number {
-    return this.told(name).reduce((sum, one) => sum + Number(one.split(' ').at(-1)), 0);
+    return this.named(name).reduce((sum, { count = 1 }) => sum + count, 0);
   }
 }
 
@@ -180,24 +205,28 @@ export class Circle extends People {
   }
 }
 
+export type Name = 'ann' | 'bob' | 'cat' | 'dan';
+export type Programs = Partial<Record<Name | 'all', Program>>;
+export type Scene = Record<Name, Person> & { readonly circle: Circle };
+
 /**
  * Starts everybody, and lets them connect. `ann-bob` are mutual friends, with `bob>ann` only Bob adds Ann, and with
  * `bob~ann` Bob only knows her address.
- * @param programs by name, and under `all` for everybody
  */
-export async function circleOf(edges: string, programs: Record<string, Program> = {}) {
+export async function circleOf(edges: string, programs: Programs = {}): Promise<Scene> {
   const circle = new Circle();
-  const parsed = edges.split(' ').map((edge) => edge.split(/([->~])/));
-  const names = new Set(parsed.flatMap(([one, , other = one]) => [one, other]));
-  const programOf = (name) => ({ form: 'handlers', hops: 2, ...programs.all, ...programs[name] }) as Program;
-  const people = Object.fromEntries([...names].map((name) => [name, new Person(circle, name, programOf(name))]));
-  circle.people.push(...Object.values(people));
-  for (const [one, kind, other] of parsed) if (kind !== undefined) people[one].contacts.push(people[other]);
+  const parsed = edges.split(' ').map((edge) => edge.split(/([->~])/) as [Name, string?, Name?]);
+  const scene = { circle } as Scene;
+  for (const name of new Set(parsed.flatMap(([one, , other = one]) => [one, other]))) {
+    scene[name] = new Person(circle, name, { form: 'handlers', hops: 2, ...programs.all, ...programs[name] });
+    circle.people.push(scene[name]);
+  }
+  for (const [one, , other] of parsed) if (other !== undefined) scene[one].contacts.push(scene[other]);
   for (const person of circle.people.toReversed()) await person.start();
-  for (const [one, kind, other] of parsed) {
-    if (kind === '-' || kind === '>') await circle.until(people[one].node.pals.meet(people[other].id));
-    if (kind === '-') await circle.until(people[other].node.pals.meet(people[one].id));
+  for (const [one, kind, other = one] of parsed) {
+    if (kind === '-' || kind === '>') await circle.until(scene[one].node.pals.meet(scene[other].id));
+    if (kind === '-') await circle.until(scene[other].node.pals.meet(scene[one].id));
   }
   await circle.pass(30_000);
-  return { circle, ...people } as { circle: Circle } & Record<'ann' | 'bob' | 'cat' | 'dan', Person>;
+  return scene;
 }

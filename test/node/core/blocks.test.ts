@@ -1,0 +1,39 @@
+/** A block of Bob, while messages that he has brought wait for Cat's app. */
+import { describe, expect, test } from '@jest/globals';
+import { concatMap } from 'rxjs';
+import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
+import { circleOf, lines, printed, type Circle, type Program } from './circle.ts';
+
+const marks = { sworn: { schema: String, signed: true } };
+
+describe.each<[string, (circle: () => Circle) => Program]>([
+  ['behind a slow handler', (circle) => ({ handle: (text) => (text === 'first' ? circle().nap(20_000) : undefined) })],
+  [
+    'in `incoming`',
+    (circle) => ({
+      incoming: concatMap(async (one: Message) => (one.data === 'first' && (await circle().nap(20_000)), one)),
+    }),
+  ],
+  ['for a listener', () => ({ form: 'emitter', listens: false })],
+])('of the messages that wait %s', (_, waiting) => {
+  test("spares those that a friend has signed, counts those of unknown authors, and drops Bob's own", async () => {
+    const { circle, ann, bob, cat, dan } = await circleOf('ann-bob bob-cat ann-cat dan-bob', { all: { marks } });
+    await cat.close();
+    await ann.say('first', 'sworn');
+    await ann.say(lines(3, 'Ann signed'), 'sworn');
+    await ann.say(lines(2, 'Ann'));
+    await bob.say(lines(4, 'Bob signed'), 'sworn');
+    await dan.say('Dan signed', 'sworn');
+    await ann.close();
+    cat.contacts.push(bob);
+    await cat.start(waiting(() => circle));
+    await circle.pass(5_000);
+    await circle.until(cat.node.pals.block(bob.id));
+    if (cat.program.form === 'emitter') cat.listen();
+    printed.length = 0;
+    await ann.start();
+    await circle.pass(40_000);
+    expect(cat.heard).toEqual(['first', ...lines(3, 'Ann signed')]);
+    expect([cat.counted('missed'), cat.told('missed')[0], printed]).toEqual([3, expect.stringMatching(/^blocked/), []]);
+  });
+});

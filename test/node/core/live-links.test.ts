@@ -1,0 +1,43 @@
+/** No link stays up while its messages stop in silence. */
+import { describe, expect, test } from '@jest/globals';
+import { AUTHOR, circleOf, FOLLOWER, OPEN } from './circle.ts';
+
+describe.each([
+  ['friend', 'ann-bob', {}, {}],
+  ['follower', 'bob>ann', AUTHOR, FOLLOWER],
+  ['stranger', 'bob~ann', OPEN, OPEN],
+])("a %s's subscription", (_, edges, author, reader) => {
+  test.each([
+    ['throws', () => Promise.reject(new Error('the database is away'))],
+    ['times out', () => new Promise<never>(() => undefined)],
+  ])('is served after an `onWatch` that %s once', async (_how, fail) => {
+    let calls = 0;
+    const agent = { onWatch: () => ((calls += 1) === 1 ? fail() : undefined) };
+    const programs = { all: { form: 'agent' as const }, ann: { ...author, agent }, bob: reader };
+    const { circle, ann, bob } = await circleOf(edges, programs);
+    await circle.pass(30_000);
+    await ann.say('hello');
+    await circle.pass(2_000);
+    expect([bob.heard, calls]).toEqual([['hello'], 2]);
+  });
+});
+
+describe('under `durable: false`, `status.online`', () => {
+  test('lists a friend only once a message would reach them', async () => {
+    let admit!: () => void;
+    const admitted = new Promise<void>((resolve) => (admit = resolve));
+    const waiting = { agent: { onWatch: () => admitted }, limits: { handlerTimeoutMs: 600_000 } };
+    const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent', durable: false }, ann: waiting });
+    expect(ann.app.status.online).toEqual([]);
+    ann.app.status$.subscribe(({ online }) => void (online.length > 0 && ann.app.publish('line', 'welcome')));
+    admit();
+    await circle.pass(2_000);
+    expect(bob.heard).toEqual(['welcome']);
+  });
+
+  test('lists a friend whom `tell` excludes', async () => {
+    const programs = { all: { durable: false }, ann: { tell: { label: 'family' } } };
+    const { ann, bob } = await circleOf('ann-bob', programs);
+    expect(ann.app.status.online).toMatchObject([{ id: bob.id }]);
+  });
+});
