@@ -188,7 +188,9 @@ export class Person {
 
   /** The events of this name, each as its `value` if that is a code, and its count. */
   told(name: string): readonly string[] {
-    return this.named(name).map(({ value, count = 1 }) => (typeof value === 'string' ? `${value} ${count}` : `${count}`));
+    return this.named(name).map(({ value, count = 1 }) =>
+      typeof value === 'string' ? `${value} ${count}` : `${count}`,
+    );
   }
 
   counted(name: string): number {

@@ -34,7 +34,10 @@ describe('a message whose delivery could not be written', () => {
   test('comes again, and is in the saved state once', async () => {
     const fill: (text: string) => void = fillingAt('line 2', () => bob);
     const handle = (text: string, bowl: Bowl) => (fill(text), append(text, bowl));
-    const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'agent' }, bob: { ...SAVER, handle } });
+    const { circle, ann, bob }: Scene = await circleOf('ann-bob', {
+      all: { form: 'agent' },
+      bob: { ...SAVER, handle },
+    });
     await ann.say(lines(5));
     await circle.pass(3_000);
     bob.disk.isFull = false;
@@ -63,7 +66,10 @@ describe('a message whose delivery could not be written', () => {
       }
       return append(text, bowl);
     };
-    const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'agent' }, bob: { ...SAVER, handle } });
+    const { circle, ann, bob }: Scene = await circleOf('ann-bob', {
+      all: { form: 'agent' },
+      bob: { ...SAVER, handle },
+    });
     await ann.say(lines(2));
     await circle.pass(10_000);
     expect([bob.app.peek('/'), bob.told('store-failed')]).toEqual([lines(2), ['1']]);
@@ -91,7 +97,7 @@ describe('a publication whose write has failed', () => {
     await circle.until(atAnn.gossip(Uint8Array.of(7)).catch(() => undefined));
     ann.disk.isFull = false;
     expect(await circle.until(atAnn.gossip(Uint8Array.of(7)))).toMatchObject({ accepted: true });
-    expect((await circle.until(first)).value).toMatchObject({ bytes: Uint8Array.of(7) });
+    expect((await circle.until(first)).value).toEqual(Uint8Array.of(7));
   });
 });
 

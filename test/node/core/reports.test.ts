@@ -32,7 +32,11 @@ describe('a message that the schema refuses raises `invalid-data`', () => {
 test('a message that `accept` could not judge is reported as not forwarded, also if it never reached the quarantine', async () => {
   const marks = { poll: { schema: String } };
   const slow = { accept: () => true, handle: () => circle.nap(20_000) };
-  const { circle, ann, bob, cat }: Scene = await circleOf('ann-bob bob-cat', { ann: { marks }, bob: slow, cat: { marks } });
+  const { circle, ann, bob, cat }: Scene = await circleOf('ann-bob bob-cat', {
+    ann: { marks },
+    bob: slow,
+    cat: { marks },
+  });
   await ann.say('first');
   await ann.say('tea?', 'poll');
   await bob.kill();
@@ -81,14 +85,27 @@ describe('an operator that catches an error', () => {
 
   test.each<[string, (check: Operator) => Operator]>([
     ['retry', (check) => pipe(check, retry())],
-    ['catchError', (check) => pipe(check, catchError((_error, again$) => again$))],
+    [
+      'catchError',
+      (check) =>
+        pipe(
+          check,
+          catchError((_error, again$) => again$),
+        ),
+    ],
   ])('with %s hands back the queue that goes with it', async (_, catching) => {
     expect(await caughtBy(catching)).toEqual({ arrived: ['line 0'], handedBack: lines(4).slice(1) });
     expect(printed).toEqual([expect.stringMatching(/3 messages may be lost.*Catch it inside the step/)]);
   });
 
   test('inside its step loses no other message, and prints nothing', async () => {
-    const inside = (check: Operator) => concatMap((message: Message) => of(message).pipe(check, catchError(() => [])));
+    const inside = (check: Operator) =>
+      concatMap((message: Message) =>
+        of(message).pipe(
+          check,
+          catchError(() => []),
+        ),
+      );
     expect(await caughtBy(inside)).toEqual({ arrived: ['line 0', 'line 2', 'line 3'], handedBack: [] });
     expect(printed).toEqual([]);
   });
