@@ -3,12 +3,13 @@
  * those that nobody reads. They count as delivered, so nothing else would bring them again.
  */
 import type { Observable, Subscriber } from 'rxjs';
-import type { AgentEvent, Mark, Rumor } from '../base/agent.ts';
+import type { AgentEvent, Mark, Rumor, Trust } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
-import { laggedEvent } from '../base/loss-events.ts';
+import { laggedEvent, missedEvent } from '../base/loss-events.ts';
 import { BoundedCounters, shouldReport } from '../base/util/bounded-counters.ts';
 import { BACKLOG_MS, sizeOf, UnreadQueue, type UnreadLimits } from '../base/util/unread-queue.ts';
 import { GOSSIP_UNKNOWN } from '../marks/name-validation.ts';
+import { dropIfBlocked } from '../wrapper/rumor/blocked-since.ts';
 
 const liveStreams = new WeakMap<object, unknown>();
 
@@ -26,13 +27,16 @@ export function liveOf<Stream extends Observable<unknown>>(received$: Stream): S
 export class ReceivedBacklog {
   readonly #clock: Clock;
   readonly #report: (event: AgentEvent) => void;
+  readonly #trust: Trust | undefined;
   readonly #unread = new BoundedCounters();
   #queue: UnreadQueue<Rumor> | undefined;
   #untilMs = Infinity;
   /** The app's subscribers, without those of {@link liveOf}. */
   #readers = 0;
 
-  constructor(limits: UnreadLimits, clock: Clock, report: (event: AgentEvent) => void) {
+  /** @param trust `undefined` in a group, which knows no blocks */
+  constructor(limits: UnreadLimits, clock: Clock, report: (event: AgentEvent) => void, trust?: Trust) {
+    this.#trust = trust;
     this.#clock = clock;
     this.#report = report;
     this.#queue = new UnreadQueue(limits, ({ data }) => sizeOf(data));
@@ -58,7 +62,14 @@ export class ReceivedBacklog {
     const queue = this.#openQueue();
     if (queue === undefined) return;
     this.#queue = undefined;
-    while (queue.length > 0 && !subscriber.closed) subscriber.next(queue.shift()!);
+    let uncertain = 0;
+    while (queue.length > 0 && !subscriber.closed) {
+      const rumor = queue.shift()!;
+      const counted = this.#dropIfBlocked(rumor);
+      if (counted === undefined) subscriber.next(rumor);
+      else uncertain += counted.length;
+    }
+    if (uncertain > 0) this.#report(missedEvent('blocked', { count: uncertain }));
     if (queue.length > 0) this.#queue = queue;
     const count = queue.takeLost();
     if (count > 0) this.#report(laggedEvent('no-subscriber', { count }));
@@ -66,13 +77,17 @@ export class ReceivedBacklog {
 
   /** Drops the backlog. The event of the oldest message's mark also counts those that did not fit. */
   end(): void {
-    const unread = this.#queue?.takeAll().filter(needsReader) ?? [];
+    const unread = this.#queue?.takeAll().filter((rumor) => needsReader(rumor) && !this.#dropIfBlocked(rumor)) ?? [];
     const overflow = this.#queue?.takeLost() ?? 0;
     this.#queue = undefined;
     for (const mark of new Set(unread.map((rumor) => rumor.mark))) {
       const rumors = unread.filter((rumor) => rumor.mark === mark);
       this.#reportUnheard(mark, rumors.length + (mark === unread[0]?.mark ? overflow : 0), rumors);
     }
+  }
+
+  #dropIfBlocked({ src, by }: Rumor): ReturnType<typeof dropIfBlocked> {
+    return dropIfBlocked(src, by, { trust: this.#trust });
   }
 
   #openQueue(): UnreadQueue<Rumor> | undefined {

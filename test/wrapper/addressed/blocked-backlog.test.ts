@@ -1,0 +1,29 @@
+/** A block covers the messages that wait for the first subscriber of `received$`. */
+import { expect, test } from '@jest/globals';
+import { defineMarks, withGossip } from '../../../src/index.ts';
+import { named } from '../../outbox/visitors.ts';
+import { NOTE, only, Table } from './table.ts';
+
+async function withBacklog() {
+  const { table, bot, ann, cat } = await Table.seated('link', (one) => (one.sharing = { hops: 1 }));
+  const marks = defineMarks({ line: { schema: String, signed: true, repeat: true }, note: { ...NOTE, repeat: true } });
+  await table.until(bot.app.close());
+  const app = await table.until(bot.node.run('chat', withGossip({}, { marks })));
+  app.events$.subscribe((event) => bot.events.push(event));
+  await table.after(ann.say('signed'), ann.whisper('unsigned', only(bot)), cat.say('of Cat'));
+  await table.until(bot.node.pals.block(ann.id));
+  return { table, bot, app };
+}
+
+test('the subscriber gets only those of other friends, and an unsigned one is counted', async () => {
+  const { bot, app } = await withBacklog();
+  const got: unknown[] = [];
+  app.received$.subscribe(({ data }) => got.push(data));
+  expect([got, named(bot, 'missed')]).toMatchObject([['of Cat'], [{ count: 1 }]]);
+});
+
+test('`unheard` does not hand them to the app either', async () => {
+  const { table, bot, app } = await withBacklog();
+  await table.until(app.close());
+  expect(named(bot, 'unheard')).toMatchObject([{ count: 1, value: [{ data: 'of Cat' }] }]);
+});
