@@ -94,7 +94,7 @@ export class IndexedDbLevel {
   }
 
   iterator(range: Range): IndexedDbIterator {
-    return new IndexedDbIterator((from, count) => this.#read({ ...range, ...from }, count), range.limit);
+    return new IndexedDbIterator((from, count) => this.#read({ ...range, ...from }, count), range);
   }
 
   async #read(range: Range, count: number | undefined): Promise<Entry[]> {
@@ -136,22 +136,22 @@ export class IndexedDbLevel {
 /** Iterates over a key range, with one transaction for each batch of entries. */
 class IndexedDbIterator implements AsyncIterable<Entry> {
   readonly #read: (from: Range, count: number | undefined) => Promise<Entry[]>;
-  readonly #limit: number | undefined;
+  readonly #range: Range;
   #from: Range = {};
 
-  constructor(read: (from: Range, count: number | undefined) => Promise<Entry[]>, limit: number | undefined) {
+  constructor(read: (from: Range, count: number | undefined) => Promise<Entry[]>, range: Range) {
     this.#read = read;
-    this.#limit = limit;
+    this.#range = range;
   }
 
   all(): Promise<Entry[]> {
-    return this.#read(this.#from, this.#limit);
+    return this.#read(this.#from, this.#range.limit);
   }
 
   async nextv(count: number): Promise<Entry[]> {
     const entries = await this.#read(this.#from, count);
     const last = entries.at(-1);
-    if (last !== undefined) this.#from = { gt: last[0] };
+    if (last !== undefined) this.#from = this.#range.reverse === true ? { lt: last[0] } : { gt: last[0] };
     return entries;
   }
 
