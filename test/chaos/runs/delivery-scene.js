@@ -30,15 +30,16 @@ export class Daemon {
   calls = 0;
   child;
 
-  constructor(name, options) {
+  constructor(name, options, { program = 'delivery-daemon.js', log = `${options.dir}.jsonl` } = {}) {
     this.name = name;
     this.options = options;
-    this.log = `${options.dir}.jsonl`;
+    this.program = program;
+    this.log = log;
   }
 
   /** @returns its peer id */
   start(backup) {
-    this.child = fork(new URL('delivery-daemon.js', import.meta.url), { serialization: 'advanced' });
+    this.child = fork(new URL(this.program, import.meta.url), { serialization: 'advanced' });
     return this.ask('start', { ...this.options, backup, log: this.log });
   }
 

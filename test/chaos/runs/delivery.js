@@ -1,11 +1,13 @@
 // Four daemons share the bans of an unchanged rate limiter. Each acknowledged call must arrive or be counted as lost.
 // In the part `load`, they form a ring with a relay, and write until each journal has been truncated several times.
 // They are stopped and killed, one stays away for longer than a journal, and the relay fails. A direct friend's calls
-// must arrive in order. delivery-amid-changes.js has the parts `trust-by-links` and `trust-with-relay`.
+// must arrive in order. delivery-amid-changes.js has the parts `trust-by-links` and `trust-with-relay`, and
+// delivery-amid-faults.js has `full-disk`, which must be allowed to mount a tmpfs, and `slow-proxy`.
 //   npm run chaos -- delivery [--seed s] [--part name,name] [--build <the checkout of another release>]
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { amidChanges } from './delivery-amid-changes.js';
+import { withFullDisks, withSlowProxy } from './delivery-amid-faults.js';
 import { Daemon, end, freePort, inScene, untilQuiet } from './delivery-scene.js';
 
 const NAMES = ['ann', 'bob', 'cat', 'dan'];
@@ -83,6 +85,8 @@ async function underLoad({ home, library, relay, below, daemons, progress }) {
 const PARTS = {
   'trust-by-links': (scene) => amidChanges({ ...scene, relay: undefined }),
   'trust-with-relay': amidChanges,
+  'full-disk': withFullDisks,
+  'slow-proxy': withSlowProxy,
   load: underLoad,
 };
 
