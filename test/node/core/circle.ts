@@ -201,6 +201,15 @@ export class Person {
 export class Circle extends People {
   readonly people: Person[] = [];
 
+  /** Starts a further person, who knows the address of `contact`. */
+  async add(name: Name, program: Program, contact: Person): Promise<Person> {
+    const person = new Person(this, name, { form: 'handlers', ...program });
+    person.contacts.push(contact);
+    this.people.push(person);
+    await person.start();
+    return person;
+  }
+
   /** Resolves after this long on the manual clock, without moving it. */
   nap(ms: number): Promise<void> {
     return new Promise((resolve) => this.clock.after(ms, resolve));
