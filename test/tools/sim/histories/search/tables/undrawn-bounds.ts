@@ -71,6 +71,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'item-notices MAX_QUEUED',
     'journal-interface MAX_SEGMENT_BYTES',
     'keeper-stores MAX_READ MAX_READ_BYTES',
+    'disk-gate MAX_BACKOFF_MS',
     'lasting-poke-sender MAX_RETRY_MS',
     'layered-app MAX_HELD',
     'layered-object MAX_CHAIN',
