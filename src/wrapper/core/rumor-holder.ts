@@ -86,7 +86,7 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
     return this.held.get(id)?.delivered === true;
   }
 
-  /** Call it in the event that ends the delivery. Any earlier, a timer could save the mark, and a close lose the rumor. */
+  /** Call it as the delivery ends. Any earlier, a timer could save the mark, and a close then lose the rumor. */
   delivered(id: RumorId): void {
     const rumor = this.held.get(id);
     if (rumor === undefined) return;

@@ -11,14 +11,17 @@ describe.each([
     ['throws', () => Promise.reject(new Error('the database is away'))],
     ['times out', () => new Promise<never>(() => undefined)],
   ])('is served after an `onWatch` that %s once', async (_how, fail) => {
-    let calls = 0;
-    const agent = { onWatch: () => ((calls += 1) === 1 ? fail() : undefined) };
+    let failures = 0;
+    const agent = { onWatch: () => (failures-- > 0 ? fail() : undefined) };
     const programs = { all: { form: 'agent' as const }, ann: { ...author, agent }, bob: reader };
     const { circle, ann, bob } = await circleOf(edges, programs);
-    await circle.pass(30_000);
+    await bob.close();
+    failures = 1;
+    await bob.start();
+    await circle.pass(60_000);
     await ann.say('hello');
     await circle.pass(2_000);
-    expect([bob.heard, calls]).toEqual([['hello'], 2]);
+    expect([bob.heard, ann.named('failed').length]).toEqual([['hello'], 1]);
   });
 });
 

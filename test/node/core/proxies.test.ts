@@ -1,5 +1,6 @@
 /** Under `pass: true`, a proxy gets each message that it passes on, once. */
 import { expect, test } from '@jest/globals';
+import type { Bowl, RumorId } from '../../../src/index.ts';
 import { circleOf, lines, type Scene } from './circle.ts';
 
 const PASSING = { pass: true, hops: 3 };
@@ -49,4 +50,14 @@ test('a proxy that lacks the mark gets the messages after its update', async () 
   await bob.start({ marks });
   await circle.pass(120_000);
   expect(sorted(bob.heard)).toEqual(sorted(lines(20)));
+});
+
+test('`bowl.seen`, by which a proxy avoids a second delivery, knows of a delivery whose write has yet to end', async () => {
+  const seen: unknown[] = [];
+  const agent = { onPoke: (_command: unknown, bowl: Bowl) => void seen.push(bowl.seen(id)?.delivered) };
+  const handle = (): void => void bob.app.poke('look');
+  const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'agent' }, bob: { agent, handle } });
+  const id = (await ann.app.publish('line', 'hello')) as RumorId;
+  await circle.pass(2_000);
+  expect(seen).toEqual([true]);
 });

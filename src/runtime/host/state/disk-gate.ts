@@ -8,7 +8,7 @@ import type { CommitCallback } from '../../../store/store.ts';
 
 /** The delay between two probes of the disk (our choice). */
 const PROBE_MS = 1_000;
-/** A disk may have room for a probe, and none for an event. The next probe then waits longer, up to this (our choice). */
+/** A disk may have room for a probe, and none for an event. Probes then wait longer, up to this (our choice). */
 const MAX_BACKOFF_MS = 32_000;
 
 export class DiskGate {
