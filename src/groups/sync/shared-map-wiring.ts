@@ -13,6 +13,7 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
   readonly members: MembershipLog;
   /** When this device was last restored from a backup, if ever. */
   restored(): number | undefined;
+  now(): number;
   /** The effects of the current event. */
   outcome(): EventOutcome;
   /** Called after a local write, which neighbours and keepers should get. */
@@ -29,6 +30,8 @@ export const INVITED = 'invited';
 export const LOG_FULL = 'full/log';
 /** The key that says whether the writer's files have filled their quota at a keeper: `'nearly'` or `'full'`. */
 export const FILES_FULL = 'full/files';
+/** The key of an entry whose only purpose is to commit to the rest of its row. */
+const REGAINED = 'regained';
 /** The bytes that one device may write (our choice: 16 MiB with 256 devices). */
 const MAX_BYTES: number = 64 * 1_024;
 /** The bytes that one device may write in the group of a person's devices, which may list thousands of friends. */
@@ -51,7 +54,12 @@ export class SharedMapWiring {
       port.changed([...added, ...dropped].map(({ key }) => key));
     };
     const mayWrite = (device: PeerId): boolean => members.isIn(device);
-    this.replica = new SharedMap({ our, sign, isGenuine, mayWrite, changed }, maxBytes, saved);
+    // In other groups, a device on an earlier copy notices that by its messages, and begins a new row.
+    const forCopies = credentials.purpose && {
+      leastNumber: () => Math.floor(port.now()),
+      regained: () => this.noteAll({ [REGAINED]: true }, true),
+    };
+    this.replica = new SharedMap({ our, sign, isGenuine, mayWrite, changed, ...forCopies }, maxBytes, saved);
   }
 
   /** The map's values, by key. It is the same object until something changes. */

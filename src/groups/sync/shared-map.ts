@@ -37,6 +37,10 @@ export interface MapPort {
   isGenuine(signed: Uint8Array): boolean;
   /** Whether the device may write to the group's shared map, which every current member may. */
   mayWrite(device: PeerId): boolean;
+  /** The lowest number for a new entry. With the time, a device on an earlier copy of its data repeats none. */
+  leastNumber?(): number;
+  /** This device has got own entries back, which its latest one does not commit to. */
+  regained?(): void;
   /** Called after a change. Each added entry replaces that of its row and key. Dropped ones must leave the disk. */
   changed(added: readonly MapEntry[], dropped: readonly MapEntry[]): void;
 }
@@ -109,7 +113,7 @@ export class SharedMap implements Replica {
     if (fresh.length === 0) return true;
     const row = rowOf(our, restored);
     const ours = new Map(this.#written.get(row));
-    let number = lastOf(ours)?.number ?? 0;
+    let number = Math.max(lastOf(ours)?.number ?? 0, this.#port.leastNumber?.() ?? 0);
     const added = fresh.map(([key, value], i) => {
       number += 1;
       const count = Math.min(MAX_COUNT, (this.#newest.get(key)?.count ?? 0) + 1);
@@ -138,8 +142,14 @@ export class SharedMap implements Replica {
     this.#port.changed([], dropped);
   }
 
+  #isComplete(row: string): boolean {
+    return this.#known.get(row) === lastOf(this.#written.get(row) ?? new Map())?.number;
+  }
+
   summary(): Readonly<Record<string, number>> | undefined {
-    return this.#written.size === 0 ? undefined : Object.fromEntries(this.#known);
+    // No device has a row with a flag's name, so each asks this one, and gets the whole of the incomplete row.
+    const flags = [...this.#written.keys()].flatMap((row) => (this.#isComplete(row) ? [] : [[`${row} ?`, 1] as const]));
+    return this.#written.size === 0 ? undefined : Object.fromEntries([...this.#known, ...flags]);
   }
 
   lacks(theirs: unknown): boolean {
@@ -154,7 +164,8 @@ export class SharedMap implements Replica {
     const list: Uint8Array[] = [];
     let bytes = 0;
     for (const [row, entries] of this.#written) {
-      const after = Number(known[row] ?? 0) || 0;
+      // The author of an incomplete row may lack any of its entries.
+      const after = this.#isComplete(row) ? Number(known[row] ?? 0) || 0 : 0;
       const fresh = [...entries.values()].filter(({ number }) => number > after).map(({ signed }) => signed);
       bytes += fresh.reduce((sum, { length }) => sum + length, 0);
       if (list.length > 0 && bytes > maxBytes) break;
@@ -190,6 +201,7 @@ export class SharedMap implements Replica {
     if (added.length === 0 || !this.#hasRoom(row, entries)) return false;
     this.#store(row, entries);
     this.#port.changed(added, []);
+    if (authorIn(row) === this.#port.our && !isWhole(entries)) this.#port.regained?.();
     return true;
   }
 
