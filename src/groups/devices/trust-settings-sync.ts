@@ -49,8 +49,10 @@ export type AllTrust = Readonly<Record<string, Registers>>;
 const LISTS: readonly BlockList[] = ['blocked', 'forgotten'];
 const shardOf = (list: BlockList, id: string): string => `${TRUST}${list}/${id.slice(0, 2)}`;
 const listAt = (key: string): BlockList | undefined => LISTS.find((list) => key.startsWith(shardOf(list, '')));
-/** The most tombstones of unblocked peers in one shard (our choice). A device that missed an older one blocks again. */
+/** The most tombstones of unblocked peers in one shard of the map (our choice). */
 const MAX_UNBLOCKED = 16;
+/** The same on a device's own disk (our choice: about 50,000 unblocks in all). */
+const MAX_KEPT_UNBLOCKS = 256;
 /** The pause after a failure, such as a full disk or map, in ms (our choice). */
 const RETRY_MS = 30_000;
 const UNSHARED: AgentEvent = {
@@ -168,13 +170,18 @@ export class TrustSettingsSync {
       const noted = [...(map?.all(TRUST).keys() ?? [])].map((key) => TRUST + key);
       const keys = new Set([...this.#savedKeys, ...noted, ...Object.keys({ ...local, ...given })]);
       const all: Record<string, Registers> = {};
-      for (const key of [...keys].filter((one) => one.startsWith(APP_TRUST) || listAt(one) !== undefined))
-        all[key] = mergedAt(key, [this.#saved(key), local[key], map?.get(key), given[key]]);
+      const shared: Record<string, Registers> = {};
+      for (const key of [...keys].filter((one) => one.startsWith(APP_TRUST) || listAt(one) !== undefined)) {
+        const merged = mergedAt(key, [this.#saved(key), local[key], map?.get(key), given[key]]);
+        const renewed = this.#renewed(key, merged, mergedAt(key, [map?.get(key)]));
+        all[key] = withNewestUnblocks(key, renewed, MAX_KEPT_UNBLOCKS);
+        shared[key] = withNewestUnblocks(key, renewed, MAX_UNBLOCKED);
+      }
       await this.#apply(all);
       const isIn = devices()?.inside.includes(our) === true;
       isShared =
         !isIn ||
-        (await map?.write(all).then(
+        (await map?.write(shared).then(
           () => true,
           () => false,
         )) !== false;
@@ -186,6 +193,15 @@ export class TrustSettingsSync {
       }
       this.#warn(isShared);
     }
+  }
+
+  /** Renews the unblocks for which the map has no room, if a device that has missed them shows its block there. */
+  #renewed(key: string, registers: Registers, inMap: Registers): Registers {
+    const { our, clock } = this.#port;
+    const older = unblocksIn(key, registers).slice(MAX_UNBLOCKED);
+    const missed = older.filter(([id]) => inMap[id]?.[0] === true);
+    const renewed = missed.map(([id, [, version]]) => [id, [false, nextVersion(version, our, clock.now())]] as const);
+    return { ...registers, ...Object.fromEntries(renewed) };
   }
 
   /** Applies and saves merged registers. Blocks take effect first, or a crash would look like the user's unblocking. */
@@ -275,14 +291,26 @@ function mergedAt(key: string, copies: readonly unknown[]): Registers {
   const isValid = ([name, register]: readonly [string, unknown]): boolean =>
     isRegister(register) &&
     (!isBlocks || (isPeerId(name) && key === shardOf(list, name) && typeof register[0] === 'boolean'));
-  const all = copies
+  return copies
     .map((copy) => Object.fromEntries(Object.entries(isRecord(copy) ? copy : {}).filter(isValid)) as Registers)
     .reduce((a, b) => mergeRegisters(a, b, isBlocks ? (_id, isOn) => Number(isOn === false) : configPermissiveness));
-  if (!isBlocks) return all;
-  const newest = (id: string): number => Math.max(0, ...Object.values(all[id]![1]));
-  const unblocked = Object.keys(all).filter((id) => all[id]![0] === false);
-  const forgotten = new Set(unblocked.sort((a, b) => newest(b) - newest(a) || (a < b ? -1 : 1)).slice(MAX_UNBLOCKED));
-  return Object.fromEntries(Object.entries(all).filter(([id]) => !forgotten.has(id)));
+}
+
+/** The tombstones of a shard, the newest first. */
+function unblocksIn(key: string, registers: Registers): readonly (readonly [id: string, register: Register])[] {
+  const timeOf = ([, version]: Register): number => Math.max(0, ...Object.values(version));
+  return Object.entries(listAt(key) === undefined ? {} : registers)
+    .filter(([, [isOn]]) => isOn === false)
+    .sort(([a, one], [b, other]) => timeOf(other) - timeOf(one) || (a < b ? -1 : 1));
+}
+
+function withNewestUnblocks(key: string, registers: Registers, count: number): Registers {
+  const older = new Set(
+    unblocksIn(key, registers)
+      .slice(count)
+      .map(([id]) => id),
+  );
+  return Object.fromEntries(Object.entries(registers).filter(([id]) => !older.has(id)));
 }
 
 function isRegister(data: unknown): data is Register {

@@ -20,8 +20,6 @@ interface Lapse extends Violation {
   readonly isNewcomer?: boolean;
   /** The message has used up one of the count of `Missed`. */
   readonly isCounted?: boolean;
-  /** The device uploads to a chain of a group, or a body. */
-  readonly isPut?: boolean;
 }
 
 interface LapseExcuse extends Classified {
@@ -215,15 +213,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       );
     },
   },
-  'forked-map': {
-    class: 'fault',
-    manual: 'One of your linked devices returns to an earlier copy of its directory',
-    promises: ['rests'],
-    applies({ living }, { phone, isPut = false }) {
-      const own = living.filter(({ person }) => person === phone.person);
-      return isPut && own.length > 1 && own.some(({ rolledBackAt }) => rolledBackAt > 0);
-    },
-  },
   'introduces-in-vain': {
     class: 'fault',
     isTold: true,
@@ -257,16 +246,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       const theirs = ledger.phonesOf(choice.whom);
       return theirs.some(({ isLost }) => isLost) && theirs.some((one) => !known.includes(one));
     },
-  },
-  'unblock-forgotten': {
-    class: 'limit',
-    manual: 'A device of yours that has missed more than 16 unblocks can block one of those peers again.',
-    promises: ['choice-holds'],
-    applies: (ledger, { phone, choice }) =>
-      ledger.settings.MAX_UNBLOCKED !== undefined &&
-      choice?.list === 'blocked' &&
-      !choice.isOn &&
-      ledger.phonesOf(phone.person).length > 1,
   },
   'choice-withheld': {
     class: 'inherent',

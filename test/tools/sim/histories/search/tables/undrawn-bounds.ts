@@ -189,6 +189,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
   'It forgets that something was done, so that it can happen twice.': [
     'interrupted-wait MAX_USED_LINKS',
     'stash MAX_RECEIPTS',
+    'trust-settings-sync MAX_KEPT_UNBLOCKS',
   ],
   'It ends what a relay keeps, and the writer uploads again whatever is still due.': [
     'changes OPEN_BOX_MS',
