@@ -141,9 +141,9 @@ export class InPlaceReplica implements Replica<Snapshot> {
     return method && this.#callOf(method, Object(call![1]) as CallData, this.#port.me());
   }
 
-  handBack(changes: readonly (readonly LogCall[])[]): void {
+  handBack(changes: readonly (readonly LogCall[])[], reason: 'revoked' | 'adopted' = 'revoked'): void {
     for (const { method, args } of changes.flatMap((calls) => this.changeOf(calls) ?? []))
-      this.#port.report({ name: 'call-rejected', reason: 'revoked', method: method.name, args: argumentsIn(args) });
+      this.#port.report({ name: 'call-rejected', reason, method: method.name, args: argumentsIn(args) });
   }
 
   update(): void {

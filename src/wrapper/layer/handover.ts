@@ -87,7 +87,7 @@ function keyOf(data: unknown): string {
   return JSON.stringify([id, at]);
 }
 
-function byChange(calls: readonly LogCall[]): LogCall[][] {
+export function byChange(calls: readonly LogCall[]): LogCall[][] {
   const changes = new Map<string, LogCall[]>();
   for (const call of calls) if (changes.get(idOf(call))?.push(call) === undefined) changes.set(idOf(call), [call]);
   return [...changes.values()];
