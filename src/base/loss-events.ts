@@ -11,7 +11,7 @@ const EVICTED = {
   'reply-routes': 'too many replies have come through one friend, so the oldest have lost their routes',
   'expired-replies': 'the replies about expired items take too much room to wait for a renewal',
   'replies-for-new-device': "these replies were not kept for a friend's new device",
-  'replies-of-lost-device': 'these replies were not kept for a restored device, and may not have left the lost one',
+  'replies-of-lost-device': 'this device cannot repeat these replies of a lost one, and they may not have arrived',
   'peer-queue': 'too many replies and tombstones wait for one peer',
   'answer-hops':
     'the hop limits of old messages exceed limits.maxSavedBytes, so `onWatch` can offer those one hop too far',
@@ -33,7 +33,7 @@ const MISSED = {
   'left-outbox': 'its outbox no longer has them',
   'not-at-relay': 'the relay does not have them',
   'device-removed': 'their device was removed before they were read',
-  unblocked: 'they were skipped at the relay some time after an unblock, so some may be from after it',
+  unblocked: 'an unblock has skipped them at the relay, and some may be from before or after the block',
   blocked: 'a blocked peer had brought them, and no friend had signed them',
   overtaken: 'later ones have stopped waiting for them, and they may still arrive',
   'reply-room': 'a reply has found no room. Remove some of the replies that came the same way',
