@@ -129,7 +129,7 @@ test.each(['stays', 'restarts'])('a skip ends at the unblock, if the author %s',
 });
 
 test.each([
-  ['reaches the relay', ['after the unblock'], []],
+  ['reaches the relay', ['after the unblock'], [{ value: 'unblocked', count: 1 }]],
   ['is offline', [], [{ value: 'unblocked', count: 2 }]],
 ])('a line after an unblock whose user %s, and closes at once, arrives or is counted', async (user, got, missed) => {
   const town = await Friends.with('outboxes');
