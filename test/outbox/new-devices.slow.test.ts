@@ -103,7 +103,7 @@ test('a friend who has dropped the user since the backup ends the presumption', 
   expect(ann.got).toEqual([]);
 });
 
-test('both sides are told of the lines that a lost phone has taken with it', async () => {
+test('a friend is told of the lines that a lost phone has taken with it, and a restored one gets those that waited', async () => {
   const town = await new Town().startRelay();
   const [ann, bob] = await town.line(['Ann', 'Bob']);
   await town.come(bob);
@@ -122,7 +122,7 @@ test('both sides are told of the lines that a lost phone has taken with it', asy
   await town.visit(ann, () => town.say(ann, 'Where are you?'));
   await town.visit(third, () => third.node.me.remove(phone.id, { now: true }));
   for (const one of [ann, third, ann, third]) await town.visit(one);
-  expect([third.got, named(third, 'missed')]).toMatchObject([[], [{ peer: ann.id, count: 1 }]]);
+  expect([third.got, named(third, 'missed')]).toEqual([['Where are you?'], []]);
 });
 
 test("the user's other device is told of the lines that it had not read from a removed one", async () => {

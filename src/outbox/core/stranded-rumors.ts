@@ -22,7 +22,7 @@ export function strandedFor(chain: OwnChain, device: PeerId, heirs: readonly Pee
   const isStranded = (readers: readonly PeerId[]): boolean =>
     readers.includes(device) && !heirs.some((heir) => readers.includes(heir));
   return [...chain.envelopes]
-    .filter((envelope) => isStranded(chain.readersOf(envelope)))
+    .filter((envelope) => isStranded(chain.addresseesOf(envelope)))
     .reduce((sum, { content }) => sum + countPlain(entriesIn(content), hasItems), 0);
 }
 

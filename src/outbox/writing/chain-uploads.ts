@@ -13,6 +13,7 @@ import { chainNameOf, proofOf, storeIdOf, type OutboxKeys } from '../format/outb
 import type { KeeperSession } from '../relays/keeper-session.ts';
 import { newEpoch, type OutboxRecords } from '../saved/outbox-records.ts';
 
+const PAIR_KEY_BYTES = 32;
 const NOTHING = new Uint8Array(0);
 
 export class ChainUploads {
@@ -107,6 +108,9 @@ export class ChainUploads {
       return key === undefined ? [] : { key, count };
     });
     const { serial, content } = envelope;
+    // An empty item would delete a reserved envelope, so it gets a key that nobody has.
+    if (slots.length === 0 && envelope.slots.some(([index]) => index < 0))
+      slots.push({ key: primitives().randomBytes(PAIR_KEY_BYTES), count: 0 });
     return slots.length === 0 ? NOTHING : seal({ slots, context, serial, content }, primitives().randomBytes);
   }
 

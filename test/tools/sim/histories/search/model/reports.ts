@@ -125,6 +125,7 @@ function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
     ]),
     ...[reader, ...holders].flatMap((phone) => reportsOn(message, phone, ['lagged', 'poison'])),
     ...reportsOn(message, message.by, ['operator-dropped']),
+    ...reportsOn(message, message.by, ['stranded']).filter(({ code }) => code === 'evicted'),
   ];
 }
 
