@@ -35,7 +35,7 @@ export interface DocumentIndexPort {
   readonly members: Pick<MembershipLog, 'isIn' | 'isUpgraded'>;
   readonly map: Pick<SharedMapWiring, 'replica' | 'noteAll'>;
   readonly replicas: Pick<AppReplicas, 'names'>;
-  readonly sync: Pick<AntiEntropy, 'neighbours'>;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'isCaughtUp' | 'summaryAt'>;
   readonly keepers: Pick<KeeperSelection, 'followed' | 'pinned' | 'named' | 'outside' | 'run'>;
   readonly logProgress: Pick<LogProgress, 'hasFetched'>;
 }
@@ -101,8 +101,13 @@ export class DocumentIndex {
     const { sync, keepers, replicas, logProgress } = this.#port;
     const lacking = new Set(this.unloaded);
     if (lacking.size === 0 || !logProgress.hasFetched) return [];
-    const near = this.#entries.filter(({ by }) => sync.neighbours.includes(by));
-    for (const name of [...near.flatMap(namesIn), ...this.pinned]) lacking.delete(name);
+    // A program that has not imported Yjs lists its documents, and serves none. That shows once one is asked for.
+    const mayServe = (peer: PeerId, name: string): boolean =>
+      !replicas.names.has(SHARED + name) || !sync.isCaughtUp || sync.summaryAt(peer, SHARED + name) !== undefined;
+    const near = this.#entries
+      .filter(({ by }) => sync.neighbours.includes(by))
+      .flatMap((entry) => namesIn(entry).filter((name) => mayServe(entry.by, name)));
+    for (const name of [...near, ...this.pinned]) lacking.delete(name);
     const hasRelay = keepers.outside.some(({ keeper, states }) => states && keepers.named.includes(keeper));
     const isStored = (name: string): boolean =>
       keepers.followed.some((store) => hasBegun(stateOf(store, { sealed: { id: this.#chainId(store.sealed, name) } })));

@@ -88,3 +88,12 @@ test('a list stays within its bound, and a malformed one is ignored', async () =
   await family.pass();
   expect(handleOf(bob).shell.core.documents.missing).toEqual([]);
 });
+
+test('a document is missing beside a member whose program lists it, and has not imported Yjs', async () => {
+  const family = await Family.start();
+  const ann = await family.ann();
+  const bob = await family.opener(await ann.invite('Bob'));
+  await family.until(handleOf(ann).command(({ documents }) => documents.hold(['doc/rules'])));
+  await family.pass();
+  expect([await rulesAt(family, bob), bob.events.map(({ name }) => name)]).toEqual(['', ['incomplete']]);
+});
