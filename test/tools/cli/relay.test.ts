@@ -54,6 +54,8 @@ test.each([
   ['--origin', 'app.example'],
   ['--origin', 'https://*.example'],
   ['--origin', 'wss://app.example'],
+  ['--origin', 'https://a.example,https://b.example'],
+  ['--origin', 'https://a.example/,https://b.example/'],
   ['--url', 'relay.example'],
   ['--host', 'relay.example'],
   ['--proxy', '10.0.0.0/33'],
