@@ -84,6 +84,8 @@ test('it names its version, and counts connections and traffic', async () => {
     return names.map((name) => Number(new RegExp(`^hearsay_relay_${name}_total (.*)`, 'm').exec(text)?.[1]));
   };
   expect(await counters()).toEqual([0, 0, 0, 0, 0]);
+  for (const reason of ['reservations-full', 'store-full', 'address-full'])
+    expect(await relay.metrics()).toContain(`hearsay_relay_refused_total{reason="${reason}"} 0\n`);
   await pair({ keepers: [relay.url] });
   expect((await counters()).map(Math.sign)).toEqual([1, 1, 1, 1, 0]);
   expect(await relay.metrics()).toContain(`hearsay_relay_build_info{version="${packageVersion()}"} 1`);
