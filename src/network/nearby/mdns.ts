@@ -49,18 +49,17 @@ export class Mdns {
       socket.on('query', ({ questions = [] }) => {
         if (questions.some(({ name }) => name === SERVICE)) listener.onQuery();
       });
-      socket.on('response', ({ answers = [] }, { address }) => {
-        const port = answers.find((answer) => answer.type === 'SRV' && answer.name.endsWith(SERVICE));
+      socket.on('response', ({ answers = [], additionals = [] }, { address }) => {
+        // A responder may put a service among the additional records (RFC 6763, section 12.1).
+        const records = [...answers, ...additionals].filter(({ name }) => name.endsWith(SERVICE));
         // The source may be dialled, and unicast comes from anywhere, so require the local link (RFC 6762, section 11).
-        if (port?.type !== 'SRV' || !isOnLink(address)) return;
-        const text = answers.flatMap((answer) =>
-          answer.type === 'TXT' && answer.name === port.name ? [answer.data].flat() : [],
-        );
-        listener.onAnnouncement(
-          address,
-          { name: port.name, port: port.data.port, text: text.map(String) },
-          port.ttl === 0,
-        );
+        if (records.length === 0 || !isOnLink(address)) return;
+        for (const service of records) {
+          if (service.type !== 'SRV') continue;
+          const { name, data, ttl } = service;
+          const text = records.flatMap((one) => (one.type === 'TXT' && one.name === name ? [one.data].flat() : []));
+          listener.onAnnouncement(address, { name, port: data.port, text: text.map(String) }, ttl === 0);
+        }
       });
       return socket;
     };

@@ -22,3 +22,20 @@ test('an announcement counts only if it comes from loopback or from a subnet of 
     socket.emit('response', { answers }, { address });
   expect(heard).toEqual(['192.168.1.7', '127.0.0.1']);
 });
+
+test('each service of a response counts, also among its additional records', () => {
+  const socket = new EventEmitter();
+  const heard: unknown[] = [];
+  new Mdns(() => socket as never, ['127.0.0.1'], {
+    onQuery: () => undefined,
+    onAnnouncement: (_host, { port, text }) => void heard.push([port, text]),
+    onError: () => undefined,
+  });
+  const serviceAt = (port: number, name = `${port}.${SERVICE}`) => [
+    { name, type: 'SRV', ttl: 120, data: { port } },
+    { name, type: 'TXT', ttl: 120, data: [`n=${port}`] },
+  ];
+  const additionals = [...serviceAt(3), ...serviceAt(4, 'printer._ipp._tcp.local')];
+  socket.emit('response', { answers: [...serviceAt(1), ...serviceAt(2)], additionals }, { address: '127.0.0.1' });
+  expect(heard).toEqual([1, 2, 3].map((port) => [port, [`n=${port}`]]));
+});
