@@ -81,8 +81,9 @@ class GossipOnlyNode extends NodeCore<GroupsPart> implements GossipNode {
 
 /** Implements `createNode` of `hearsay/gossip`. */
 export async function startGossipNode(given: GossipNodeOptions): Promise<GossipNode> {
+  // `startCore` refuses what is no object. A string has a method `link`.
   for (const field of Object.keys(GROUPS_OPTIONS) as GroupsOption[])
-    if ((given as NodeOptions | undefined)?.[field] !== undefined)
+    if (typeof given === 'object' && (given as NodeOptions | null)?.[field] !== undefined)
       throw unsupported(field, `The option \`${field}\` needs a node with groups.`);
   return facadeOf<GossipNode>(await startCore(GossipOnlyNode, given, refuseGroupData), GOSSIP_NODE);
 }
