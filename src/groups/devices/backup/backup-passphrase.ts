@@ -35,6 +35,7 @@ export async function makeWords(): Promise<string> {
  * @throws HearsayError `HEARSAY_BAD_BACKUP`, whose message never has one of the words
  */
 export async function readWords(typed: string): Promise<string> {
+  if (typeof typed !== 'string') throw badBackup('words', "Give the words as one string, such as `words.join(' ')`.");
   const list = await loadList();
   const words = typed.toLowerCase().match(/[a-z]+/g) ?? [];
   if (words.length !== COUNT)

@@ -46,3 +46,7 @@ test('a damaged file, another file and one of a later version have errors of the
   const later = Buffer.concat([Buffer.from('hearsay-backup-2\n'), data.subarray(17)]);
   expect(await refusal(later, words)).toMatch(/later version .* Update hearsay/);
 });
+
+test('words in an array are refused with the remedy', async () => {
+  expect(await refusal(data, words.split(' ') as never)).toMatch(/BAD_BACKUP Give the words as one string/);
+});
