@@ -77,6 +77,7 @@ export class RumorFrameReader {
   #next(): boolean {
     const { view, end: at } = this;
     if (at === this.bytes.length) return false;
+    if (at + COUNT_BYTES > this.bytes.length) throw new RangeError('malformed frame');
     const kind = view.getUint8(at);
     this.at = at;
     this.kind = kind;
