@@ -42,6 +42,11 @@ function partsOf({ say, open }: PanelContext, sheet: Sheet): readonly Node[] {
   return [heading, ...parts, element('div', { class: 'choices' }, ...actions, leave)];
 }
 
+/** A hint about the group before a fresh start. Others have never heard of such a thing. */
+export function earlierHint({ members, say }: PanelContext, key: 'endEarlier' | 'removeEarlier'): Child {
+  return members.followsEarlierGroup && element('p', { class: 'hint' }, say(key));
+}
+
 interface Question {
   readonly label: string;
   readonly content: readonly Child[] | ((standing: Standing) => readonly Child[] | undefined);

@@ -6,7 +6,7 @@ import type { GivenRole, Standing } from './page-people.ts';
 export type MemberChange =
   | { readonly type: 'setRole' | 'inviteAgain'; readonly id: PeerId; readonly role: GivenRole }
   | { readonly type: 'remove' | 'endLink' | 'handOver' | 'follow'; readonly id: PeerId }
-  | { readonly type: 'endOwnLinks' | 'endOtherDevices' | 'takeOver'; readonly id: PeerId | undefined };
+  | { readonly type: 'endOwnLinks' | 'endOtherDevices' | 'takeOver' | 'leave'; readonly id: PeerId | undefined };
 
 export type SavedChange = MemberChange & {
   /** Random. */
@@ -28,8 +28,8 @@ export function basisOf({ type, id }: MemberChange, { people }: Pick<Standing, '
 export function fateOf(change: SavedChange, standing: Pick<Standing, 'people'>): 'due' | 'done' | 'outdated' {
   const { type, id, basis } = change;
   const person = standing.people.find((one) => one.id === id);
-  // Nobody is there to be shown the new link.
-  if (type === 'inviteAgain') return 'outdated';
+  // Nobody is there to be shown the new link, or to agree to what leaving would lose now.
+  if (type === 'inviteAgain' || type === 'leave') return 'outdated';
   if (person === undefined && (type === 'remove' || type === 'endLink' || type === 'setRole')) return 'done';
   if (type === 'setRole' && person?.role === change.role) return 'done';
   if ((type === 'handOver' || type === 'takeOver' || type === 'follow') && person?.role === 'owner') return 'done';

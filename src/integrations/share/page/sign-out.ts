@@ -100,7 +100,7 @@ export class SignOut {
       if (app.status.unconfirmed > 0) losses.add(sharing.isShared ? 'unsent' : 'private');
       if (isWanted || hasStashedChanges(name) || !sharing.isReady) losses.add('unsent');
       const { owesMembers, memberChanges = [] } = sharing.memory.read() ?? {};
-      if (owesMembers === true || memberChanges.length > 0) losses.add('unsent');
+      if (owesMembers === true || memberChanges.some(({ type }) => type !== 'leave')) losses.add('unsent');
       if (sharing.lostWords.texts.length > 0) losses.add('private');
       if (leavesData(sharing)) losses.add('copy');
       return LOSSES.filter((loss) => losses.has(loss));
