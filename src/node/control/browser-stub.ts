@@ -1,9 +1,9 @@
 /** A browser has no control socket. `#control` and `#requests` in package.json pick this file there. */
-import type { Answer, ControlServer, NodeParts } from './controlled-node.ts';
+import type { Answer, ControlServer, NodeParts, RecordedOptions } from './controlled-node.ts';
 
 export function openControl(
   _dir: string,
-  _name: string | undefined,
+  _options: RecordedOptions,
   _answer: Answer,
 ): Promise<ControlServer | undefined> {
   return Promise.resolve(undefined);

@@ -127,7 +127,7 @@ export async function enter(node: HearsayNode, nameOrLink: string, as?: string):
     has: (attachment) => isHere(group, attachment),
     lacking$: defer(() => {
       const due = new Map<string, string>();
-      return combineLatest([group.history$, group.people$]).pipe(map(() => lackingIn(group, due)));
+      return combineLatest([group.history$, group.people$, group.keepers$]).pipe(map(() => lackingIn(group, due)));
     }),
   };
 }
@@ -144,7 +144,7 @@ export async function changeGroup(group: Group, change: ChatChange): Promise<rea
 }
 
 /**
- * Lists the members who are missing the user's messages.
+ * Lists the members who have been online and are missing the user's messages, or all if no other device has the last.
  * @param due by person: the id of the user's last new message when they were last online. This call updates it
  */
 function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
@@ -152,13 +152,18 @@ function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { protocol, shell } = shownGroupOf(group);
   const hasReceipts = protocol.hasReceipts && !isTooLargeForReceipts(shell.members);
   const last = history.findLast(({ from }) => from.me);
-  if (!hasReceipts || last === undefined) return [];
-  if (last.isNew) for (const { id, online } of people) if (online) due.set(id, last.id);
-  const lacks = ({ id, me, online }: Person): boolean => {
+  if (last === undefined) return [];
+  const others = people.filter(({ me }) => !me);
+  if (last.isNew) for (const { id, online } of others) if (online) due.set(id, last.id);
+  const lacks = ({ id, online }: Person): boolean => {
     const message = online || !due.has(id) ? last : history.findLast((one) => one.id === due.get(id));
-    return !me && (online || due.has(id)) && message?.reached?.includes(id) === false;
+    return (online || due.has(id)) && message?.reached?.includes(id) === false;
   };
-  return people.filter(lacks).map(({ name }) => name);
+  const lacking = hasReceipts ? others.filter(lacks) : [];
+  // Without receipts, a member who was online is taken to have it.
+  const isAtMember = others.some(({ id }) => (hasReceipts ? last.reached?.includes(id) : due.get(id) === last.id));
+  const isOnlyHere = last.isNew && !isAtMember && !group.keepers.some(({ hasAll }) => hasAll);
+  return (lacking.length === 0 && isOnlyHere ? others : lacking).map(({ name }) => name);
 }
 
 export async function isHere(group: Pick<Group, 'file'>, attachment: Attachment): Promise<boolean> {

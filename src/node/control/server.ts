@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { controlChannel, MAX_REQUEST_BYTES } from './control-channel.ts';
-import { recordNameOption } from './last-name-option.ts';
-import type { Answer, ControlServer } from './controlled-node.ts';
+import { recordStart } from './last-start.ts';
+import type { Answer, ControlServer, RecordedOptions } from './controlled-node.ts';
 import type { ControlReply } from './protocol.ts';
 
 /** The most concurrent clients (our choice: enough for a person with a few terminals). */
@@ -25,17 +25,16 @@ const MAX_UNREAD_BYTES: number = 4 * 2 ** 20;
 const MAX_WAITING = 1_000;
 
 /**
- * Opens the control channel, and records the node's name for the command. The caller must hold the directory's lock.
+ * Opens the control channel, and records the node's options for the command. The caller must hold the directory's lock.
  * The listener does not keep the process running.
- * @param name the option `name` of `createNode`
  * @throws HearsayError `HEARSAY_LISTEN_FAILED`
  */
 export async function openControl(
   dir: string,
-  name: string | undefined,
+  options: RecordedOptions,
   answer: Answer,
 ): Promise<ControlServer | undefined> {
-  await recordNameOption(dir, name);
+  await recordStart(dir, options);
   const channel = controlChannel(dir);
   let isRefusing = false;
   const sockets = new Set<Socket>();

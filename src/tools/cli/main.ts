@@ -67,7 +67,7 @@ function hyphenated(arg: string): string {
 }
 
 /** @param failed sets the exit code, for commands that print an error and continue */
-function program(terminal: Terminal, failed: () => void): Command {
+export function program(terminal: Terminal, failed: () => void): Command {
   const { output, errors } = terminal;
   const hearsay = new Command('hearsay')
     .description(

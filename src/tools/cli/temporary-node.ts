@@ -4,6 +4,7 @@ import { MAX_SEEN_IDS } from '../../base/ids.ts';
 import type { Limits } from '../../base/limits.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
+import { readKeeperOptions } from '../../node/control/last-start.ts';
 import { nameOptionFor } from './saved-name.ts';
 import { note, type Terminal } from './terminal-output.ts';
 
@@ -18,7 +19,8 @@ export const WITHOUT_EVICTION: Partial<Limits> = {
 
 /** Starts a node that does not listen, and that reports a damaged database on standard error. */
 export async function startTemporaryNode(dir: string, terminal: Terminal): Promise<HearsayNode> {
-  const node = await createNode({ dir, listen: false, ...(await nameOptionFor(dir)), limits: WITHOUT_EVICTION });
+  const last = { ...(await nameOptionFor(dir)), ...(await readKeeperOptions(dir)) };
+  const node = await createNode({ dir, listen: false, ...last, limits: WITHOUT_EVICTION });
   await reportDamage(node, terminal);
   return node;
 }

@@ -18,6 +18,7 @@ import { allFriendsText, eventText } from '../../web/group-event-wording.ts';
 import { HOME, type CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
+import { readKeeperOptions } from '../../../node/control/last-start.ts';
 import { readName, settleName } from '../saved-name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print, printable, styled, type Style, type Terminal } from '../terminal-output.ts';
@@ -71,6 +72,7 @@ export async function chat(nameOrLink: string, options: ChatOptions, terminal: T
   const node = await createNode({
     dir,
     name: name ?? (await readName(dir)),
+    ...(await readKeeperOptions(dir)),
     ...(await listenOptions(hostAlias, 'ws', port)),
     ...pageForFriends(),
     ...(groupProtocol !== undefined && { groupProtocol }),

@@ -13,6 +13,7 @@ import {
 import { hostOption, homeDirOption, jsonOption, portOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
+import { readKeeperOptions } from '../../../node/control/last-start.ts';
 import { nameOptionFor, saveName } from '../saved-name.ts';
 import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';
@@ -34,6 +35,9 @@ interface Linkable {
   answer(answer: LinkAnswer): Promise<unknown>;
 }
 
+const NOT_COPIED =
+  'Files and documents are not copied. Each loads when your app opens it here, if the app runs on the other device, or a member has it. To replace that device, use `hearsay backup` and `hearsay restore`.';
+
 export function addLink(program: Command, terminal: Terminal): void {
   program
     .command('link')
@@ -53,6 +57,7 @@ async function join(link: string, { dir }: LinkOptions, terminal: Terminal): Pro
   await using node = await createNode({ dir, listen: false, link, showCode: show, limits: WITHOUT_EVICTION });
   await reportDamage(node, terminal);
   await saveName(dir, node.name);
+  if (node.groups.length > 0) note(terminal, NOT_COPIED, 'yellow');
   note(terminal, newDeviceText(node, dir));
 }
 
@@ -77,14 +82,14 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
       return;
     }
     const listens = await listenOptions(hostAlias, 'ws', port);
-    const named = await nameOptionFor(dir);
-    await using node = await createNode({ dir, ...named, limits: WITHOUT_EVICTION, ...listens, ...pageForFriends() });
+    const last = { ...(await nameOptionFor(dir)), ...(await readKeeperOptions(dir)) };
+    await using node = await createNode({ dir, ...last, limits: WITHOUT_EVICTION, ...listens, ...pageForFriends() });
     await reportDamage(node, terminal);
     const linking = new DeviceLinkPrompts(node.me);
     const { addresses } = node;
     const own = { addresses, open: () => linking.open(), answer: (answer: LinkAnswer) => linking.answer(answer) };
     if (!(await asks(own))) return;
-    note(terminal, 'It gets your groups and friends from here. Press Ctrl-C when it has them.');
+    note(terminal, 'Press Ctrl-C once the other device has said that it is yours.');
     await shutdown.requested;
   } finally {
     shutdown.close();

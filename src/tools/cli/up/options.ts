@@ -11,6 +11,7 @@ import { friendPage } from '../../web/server/friend-page.ts';
 import { DEFAULT_CHAT } from '../../web/default-gossip-app.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen-options.ts';
+import { readKeeperOptions, type KeeperOptions } from '../../../node/control/last-start.ts';
 import { readName } from '../saved-name.ts';
 import { passwordOf, textOf } from '../input-text-decoding.ts';
 import { MAX_PERIOD_S } from './settings-agent.ts';
@@ -84,12 +85,21 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
     nearby: given.nearby === true && 'pals',
     discover: given.update === true || given.updateAll === true,
     admins: admin,
-    ...(keeper && { keepers: await Promise.all(keeper.map((address) => addressOf(address, scheme))) }),
-    ...(outbox && { outbox }),
+    ...(await keeperOptions(given, dir, scheme)),
     ...(groupProtocol !== undefined && { groupProtocol }),
     ...(password !== undefined && { password }),
     ...(ws && { transports: [wsTransport(ws), rtcTransport()] }),
   };
+}
+
+/** The page stands in for the user's app, and so takes the keepers of its last start. */
+async function keeperOptions(
+  { keeper, outbox, web }: UpOptions,
+  dir: string,
+  scheme: 'ws' | 'wss',
+): Promise<KeeperOptions> {
+  if (keeper === undefined) return web === undefined ? {} : readKeeperOptions(dir);
+  return { keepers: await Promise.all(keeper.map((address) => addressOf(address, scheme))), outbox: outbox === true };
 }
 
 function isLocal({ web, nearby, daemon }: UpOptions): boolean {
