@@ -1,7 +1,7 @@
 /** The checkers of what a removal does to the entries of apps. */
 import type { Checker } from './checkers.ts';
 import type { Device, Open } from './device.ts';
-import { groupApps } from './group-apps.ts';
+import { groupApps, revocations } from './group-apps.ts';
 import type { GroupModel, Said } from './model.ts';
 import { roleAt } from './steps/roles.ts';
 import { about, at, mayStall } from './views.ts';
@@ -23,7 +23,7 @@ function note(world: World, open: Open): void {
     if (said.by !== device && said.hasRoles) holders.set(said, (holders.get(said) ?? new Set<Device>()).add(device));
 }
 
-/** Whether the call falls into none of the gaps that docs/reference/membership.md lists for accepted work. */
+/** Whether no event excuses its loss: it falls into none of the gaps that docs/reference/membership.md lists. */
 function isPromised({ model, devices }: World, said: Said, holder: Device): boolean {
   const { by, groupModel } = said;
   const barred = restricted.get(groupModel)!;
@@ -37,16 +37,33 @@ function isPromised({ model, devices }: World, said: Said, holder: Device): bool
   return said.isByKnownMember && groupModel.admissionsOf(by.person).length <= 1;
 }
 
+/** In each gap, the holder's app must have reported the loss, and each report counts once. */
+function* silentLosses(world: World, open: Open): Iterable<string> {
+  const { device, groupModel, running } = open;
+  if (running?.app.isComplete !== true) return;
+  const has = new Set(running.list());
+  const isLost = (said: Said): boolean =>
+    said.groupModel === groupModel && holders.get(said)?.has(device) === true && !has.has(said.token);
+  const reported = new Map(revocations.get(device));
+  for (const said of groupApps.get(world)?.calls.filter(isLost) ?? []) {
+    const count = reported.get(said.by.person) ?? 0;
+    reported.set(said.by.person, count - 1);
+    if (count > 0) world.count('accepted.revoked');
+    else yield `${at(open)} had accepted ${about(said)}, and has lost it without the event revoked`;
+  }
+}
+
 export function acceptedStays(membersOf: (world: World) => Iterable<readonly Open[]>): Checker {
   return {
     promise:
-      'A removal without `revoke` loses no app entry that a remaining member had accepted, if that member may invite and runs this release',
+      'A removal without `revoke` loses no app entry that a remaining member had accepted, if that member may invite and runs this release. An app that loses any other entry that it had accepted emits `revoked`',
     always(world) {
       for (const open of world.opens) if (open.running !== undefined) note(world, open);
       return [];
     },
     *settled(world) {
-      for (const members of groupApps.has(world) ? membersOf(world) : [])
+      for (const members of groupApps.has(world) ? membersOf(world) : []) {
+        for (const open of members) yield* silentLosses(world, open);
         for (const said of groupApps.get(world)!.calls) {
           const isHolder = ({ device, groupModel }: Open): boolean =>
             groupModel === said.groupModel &&
@@ -57,6 +74,7 @@ export function acceptedStays(membersOf: (world: World) => Iterable<readonly Ope
             if (open.running?.app.isComplete && !mayStall(world, open) && !open.running.list().includes(said.token))
               yield `${at(open)} lacks ${about(said)}, which ${holder!.device.label} had accepted`;
         }
+      }
     },
   };
 }

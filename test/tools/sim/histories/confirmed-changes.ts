@@ -21,6 +21,16 @@ export function noteConfirmed(world: World): void {
   }
 }
 
+/** The calls that were confirmed when their device was removed. */
+const owed = new WeakSet<Said>();
+const excused = new WeakSet<Device>();
+
+/** A removal may lose the confirmed calls of its devices only if it names a keeper in `unheard`, or has `revoke`. */
+export function noteCut(world: World, devices: readonly Device[], isExcused: boolean): void {
+  if (isExcused) for (const device of devices) excused.add(device);
+  for (const call of confirmedIn(world)) if (devices.includes(call.by)) owed.add(call);
+}
+
 /** Whether a removal or a revocation may have ended the device, or one that let it in. */
 export function mayBeOut({ model }: World, device: Device, groupModel: GroupModel): boolean {
   return [...model.lineOf(device, groupModel)].some((one) => wasRemoved(one, groupModel));
@@ -34,8 +44,8 @@ function wasRemoved(device: Device, { bars }: GroupModel): boolean {
 export function expectConfirmed(world: World, open: Open): void {
   if (!open.isMember || open.running === undefined || wasRemoved(open.device, open.groupModel)) return;
   const [has, { listed }, { status }] = [new Set(open.running.list()), open, open.running.app];
-  // A removal may revoke what its author had not seen.
-  const lacking = [...confirmedIn(world)].filter(({ token, by }) => listed.includes(by) && !has.has(token));
+  const isDue = (call: Said): boolean => listed.includes(call.by) || (owed.has(call) && !excused.has(call.by));
+  const lacking = [...confirmedIn(world)].filter((call) => isDue(call) && !has.has(call.token));
   world.count('audit.devices');
   if (lacking.length === 0) return;
   const mayLackKey = world.namedKeepers[0]!.wasFull || mayBeOut(world, open.device, open.groupModel);
@@ -46,7 +56,7 @@ export function expectConfirmed(world: World, open: Open): void {
 
 export const confirmedStays: Checker = {
   promise:
-    'A call that a relay has confirmed reaches each remaining member and each open link, whoever vanishes. One that may lack the key, after a full disk or a concurrent removal, may instead say that it is not caught up',
+    'A call that a relay has confirmed reaches each remaining member and each open link, whoever vanishes. A removal may lose it only with `revoke`, or if `unheard` names a keeper. One that may lack the key, after a full disk or a concurrent removal, may instead say that it is not caught up',
   always(world) {
     if (hasVanishings(world.seed)) noteConfirmed(world);
     return [];

@@ -5,7 +5,7 @@ import type { InGroup } from '../../../../src/node/run-agent-options.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
 import type { AppKind, Tips } from './apps.ts';
 import type { Checker } from './checkers.ts';
-import type { Open } from './device.ts';
+import type { Device, Open } from './device.ts';
 import * as earlier from './earlier-release.ts';
 import { formOf, runList } from './forms.ts';
 import type { Said } from './model.ts';
@@ -23,6 +23,9 @@ export interface GroupApp {
 
 /** The worlds whose devices run an app in their groups, with its form and all calls so far. */
 export const groupApps = new WeakMap<World, { readonly kind: AppKind; readonly calls: Said[] }>();
+
+/** For each device, how many entries of each person its apps have reported in `revoked`. */
+export const revocations = new WeakMap<Device, Map<string | undefined, number>>();
 
 const ITEM = { item: { schema: (token: unknown) => String(token), signed: true } } as const;
 type Marks = ReturnType<typeof defineMarks<typeof ITEM>>;
@@ -79,11 +82,25 @@ async function start(world: World, { device }: Open, group: Open['group'], kind:
   return { app: app as unknown as GroupApp['app'], add: (token) => app.call.add(token), list: () => list };
 }
 
+/** Subscribes in the turn in which the app starts, since the start itself may revoke entries. */
+async function countRevocations(world: World, device: Device, starting: Promise<GroupApp>): Promise<GroupApp> {
+  const running = await starting;
+  const counts = revocations.get(device) ?? new Map<string | undefined, number>();
+  revocations.set(device, counts);
+  running.app.events$.subscribe(({ name, peer = '', count = 0 }) => {
+    const person = world.find(peer)?.person;
+    if (name === 'revoked') counts.set(person, (counts.get(person) ?? 0) + count);
+  });
+  return running;
+}
+
 /** Runs the app in an open group, if this world has one. */
 export async function runGroupApp(world: World, open: Open): Promise<void> {
   const [{ model }, { device, name }, kind] = [world, open, groupApps.get(world)?.kind];
   if (kind === undefined || open.running !== undefined) return;
-  const running = (open.running = await device.call(start(world, open, open.handle, kind)));
+  const running = (open.running = await device.call(
+    countRevocations(world, device, start(world, open, open.handle, kind)),
+  ));
   const { app } = running;
   for (const stream of ['changed$', 'published$', 'received$'] as const)
     (app[stream] as typeof app.changed$).subscribe(() => model.emitted(device, stream, app.storage.usedBytes));

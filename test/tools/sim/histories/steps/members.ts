@@ -1,5 +1,6 @@
 /** Steps that change who is in a group. */
 import type { AcceptOptions } from '../../../../../src/groups/group-manager.ts';
+import { noteCut } from '../confirmed-changes.ts';
 import type { Device, Open } from '../device.ts';
 import type { Act, Admission, Data, Invitation, GroupModel } from '../model.ts';
 import type { Outcome, World } from '../world.ts';
@@ -272,9 +273,15 @@ export const MEMBERS = {
       const act: Act = { ...model.act(device, groupModel), isByOfficer: isOfficer(ours) };
       const [{ pals }, unfriend] = [device.node!, target.person !== device.person && target.index % 2 === 0];
       if (revoke) groupModel.revoked.add(target.person);
+      let isExcused = revoke === true;
+      const events = open.handle.events$.subscribe(({ name, keepers }) => {
+        if (name === 'unheard' && keepers !== undefined) isExcused = true;
+      });
       const outcome = await world.try(device, () =>
         group.remove(person.me ? target.id : person.id, { now, unfriend, revoke }),
       );
+      events.unsubscribe();
+      if (outcome.is === 'done') noteCut(world, devices, isExcused);
       if (outcome.is === 'done' && unfriend)
         expectEffect(world, device, 'unfriend', () => !pals.targets().includes(target.id));
       expectRightToRemove(world, open, target, person.me ? [] : [ours, theirs], outcome);

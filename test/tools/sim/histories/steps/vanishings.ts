@@ -12,6 +12,9 @@ import { MEMBERS } from './members.ts';
 import { labelFor, PERSONAL_LINKS } from './personal-links.ts';
 import { expectEffect, kind, Picker, type DeviceInGroup } from './step.ts';
 
+/** In these histories, one visit in three names no keeper, and tries a removal. */
+const hasBareStarts = (seed: number): boolean => seed >= 350_000_000 && seed < 390_000_000;
+
 const AUDIT_MS = 30 * SECOND;
 const never = (): undefined => undefined;
 
@@ -57,6 +60,18 @@ export const VANISHINGS = {
         world.model.forgets(device, 0);
       });
       return undefined;
+    },
+  }),
+
+  /** The node starts without the option `keepers`, as under a script or on a directory that the command has made. */
+  startBare: kind<{ device: string }>({
+    weight: 0,
+    isFault: true,
+    draw: never,
+    async run(world, { device: label }) {
+      const device = world.find(label);
+      if (device === undefined || device.isGone || device.node !== undefined) return false;
+      return void (await world.outcomeOf(device, () => device.start({ keepers: [] })));
     },
   }),
 
@@ -107,6 +122,8 @@ export const VANISHINGS = {
     weight: 0,
     draw: never,
     async run(world, { first }) {
+      // One of them may run without `keepers`.
+      for (const device of world.users) if (device.node !== undefined) await world.stop(device);
       const visits = [
         ...world.users.map((device) => () => auditMember(world, device)),
         ...[...linksOf(world).values()].map((link) => () => auditLink(world, link)),
@@ -131,11 +148,12 @@ function calls(picker: Picker, by: string): Step {
 /** A visit, which the device may not survive. */
 function* visitOf(picker: Picker, device: string, hasLinks: boolean): Iterable<Step> {
   const [isOffline, { isApart }] = [picker.oneIn(8), picker.world];
+  const isBare = hasBareStarts(picker.world.seed) && picker.oneIn(3);
   const changes = ['remove', ...(hasLinks ? (['inviteFor', 'revokeLink'] as const) : [])] as const;
   const parts: (() => Iterable<Step>)[] = [
-    () => [['start', { device }, picker.pick([0, 1_000, 5_000, 5_000])]],
+    () => [[isBare ? 'startBare' : 'start', { device }, picker.pick([0, 1_000, 5_000, 5_000])]],
     () => [calls(picker, device)],
-    () => (picker.oneIn(2) ? drawn(picker, picker.pick(changes)!) : []),
+    () => (isBare || picker.oneIn(2) ? drawn(picker, isBare ? 'remove' : picker.pick(changes)!) : []),
     () => [calls(picker, device)],
   ];
   const doomed = picker.below(2 * parts.length);
