@@ -41,10 +41,13 @@ export class FairRequests implements RequestHandler {
     this.#enqueue(range, (done) =>
       this.#handler.poked(topic, src, mark, payload, (refused) => {
         answer(refused);
-        this.#refund(range, bytes);
+        const end = (): void => {
+          this.#refund(range, bytes);
+          done();
+        };
         // A refusal need not wait for the disk, so a flood of them would never let the other links be read.
-        if (refused === undefined) done();
-        else nextTurn(done);
+        if (refused === undefined) end();
+        else nextTurn(end);
       }),
     );
   }

@@ -52,8 +52,10 @@ test("the requests of a busy range wait in order, and another range's pass them"
 
 test('a flood of refused pokes takes a few in each turn of the event loop', async () => {
   const { started, poke } = stage();
-  for (let i = 0; i < 100; i += 1) poke('a');
-  for (const { answer } of started) answer('bad-form');
+  for (let i = 0; i < 100; i += 1) {
+    poke('a');
+    started[i]?.answer('bad-form');
+  }
   await Promise.resolve();
   expect(started).toHaveLength(MAX_IN_PROGRESS);
   await nextTurn();
