@@ -32,7 +32,8 @@ async function runApp({ defineMarks, handlers, withGossip }, node, form, heard) 
     return (text) => app.publish('chat', text);
   }
   if (form.startsWith('handlers')) {
-    const chat = { send: (/** @type {string} */ text) => text, onMessage: heard };
+    const onMessage = form.includes('async') ? async () => heard() : heard;
+    const chat = { send: (/** @type {string} */ text) => text, onMessage };
     const target = handlers(chat, { chat: { send: 'send', receive: 'onMessage' } });
     await node.run('chat', withGossip(target, { events: { chat: z.string() } }));
     return (text) => chat.send(text);
@@ -89,7 +90,7 @@ const [first, second = '25'] = process.argv.slice(2);
 if (first === '--form') await serveTurns(second);
 else {
   if (first !== undefined) process.env[BASELINE_VARIABLE] = resolve(first);
-  const own = ['marks', 'handlers', 'events', 'events with two filters'];
+  const own = ['marks', 'handlers', 'handlers, async', 'events', 'events with two filters'];
   const forms = own.flatMap((form) => (first === undefined ? form : [form, form + BASELINE]));
   const processes = forms.map((form) => ({ form, child: fork(script, ['--form', form]) }));
   await Promise.all(processes.map(({ child }) => once(child, 'message')));
@@ -102,7 +103,7 @@ else {
     }
   for (const { child } of processes) child.disconnect();
   process.stdout.write(
-    '| form | CPU µs per delivery | ratio to `marks` | ratio to the baseline |\n|---|--:|--:|--:|\n',
+    '| form | CPU µs per delivery | ratio to `marks` | ratio to `handlers` | ratio to the baseline |\n|---|--:|--:|--:|--:|\n',
   );
   for (const form of own) {
     const costs = turns.map((turn) => turn.get(form) ?? NaN);
@@ -114,6 +115,7 @@ else {
             costs.map((cost, at) => cost / (turns[at]?.get(other) ?? NaN)),
             2,
           );
-    process.stdout.write(`| ${form} | ${cell(costs, 1)} | ${ratioTo('marks')} | ${ratioTo(form + BASELINE)} |\n`);
+    const ratios = ['marks', 'handlers', form + BASELINE].map(ratioTo);
+    process.stdout.write(`| ${form} | ${cell(costs, 1)} | ${ratios.join(' | ')} |\n`);
   }
 }

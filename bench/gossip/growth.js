@@ -1,10 +1,13 @@
 /**
- * What a node with `events` costs at a usual size, and at ten times that:
+ * How a node's costs grow:
  *
- *     npm run bench -- growth [scenes] [--baseline <a built checkout>] [--calls]
+ *     npm run bench -- growth [scenes] [--baseline <a built checkout>] [--calls | --steps] [--turns 1] [--sizes a,b]
  *
- * The scenes are `online`, `absent`, `apps` and `seen`. Whole nodes run in one process, in memory and in virtual time.
- * The figure is their CPU time. With `--calls` it is the calls of hearsay's functions, which no other load changes.
+ * The scenes `online`, `absent`, `apps` and `seen` compare a usual size with ten times that. Those of
+ * lib/bound-scenes.js, or `bounds` for all of them, compare a tenth of a bound with a size beyond it. Whole nodes run
+ * in one process, in memory and in virtual time. The figure is their CPU time, as the median of alternating turns.
+ * `--calls` counts the calls of hearsay's functions instead, and `--steps` the passes through its loops and branches.
+ * No other load changes those, but they leave out the work inside built-in functions, such as `indexOf`.
  */
 import { execFileSync } from 'node:child_process';
 import { EventEmitter } from 'node:events';
@@ -13,15 +16,25 @@ import { resolve } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { MemoryLevel } from 'memory-level';
+import { BOUND_SCENES } from '../lib/bound-scenes.js';
+import { median } from '../lib/statistics.js';
 import { loadBuild } from '../lib/visits.js';
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
-  options: { baseline: { type: 'string' }, calls: { type: 'boolean' }, child: { type: 'boolean' } },
+  options: {
+    baseline: { type: 'string' },
+    calls: { type: 'boolean' },
+    steps: { type: 'boolean' },
+    turns: { type: 'string', default: '1' },
+    sizes: { type: 'string' },
+    child: { type: 'boolean' },
+  },
 });
 
-/** @typedef {(row: string, work: () => Promise<unknown>) => Promise<void>} Measure */
-/** @typedef {{ code: any, time: any, network: any }} World */
+const counted = flags.calls === true ? 'calls' : flags.steps === true ? 'steps' : undefined;
+
+/** @import { Measure, World } from '../lib/bound-scenes.js' */
 
 /** Each app's status has a subscriber, as on a page. */
 class Person {
@@ -84,11 +97,11 @@ class Person {
 }
 
 /** @typedef {(world: World, size: number, measure: Measure) => Promise<void>} Run */
-/** @type {Record<string, { what: string, usual: number, run: Run }>} */
+/** @type {Record<string, { what: string, sizes: number[], run: Run }>} */
 const SCENES = {
   online: {
     what: 'linked friends',
-    usual: 15,
+    sizes: [15, 150],
     async run(world, size, measure) {
       const ann = await new Person(world).open();
       /** @type {Person[]} */
@@ -101,7 +114,7 @@ const SCENES = {
   },
   absent: {
     what: 'absent friends',
-    usual: 150,
+    sizes: [150, 1_500],
     async run(world, size, measure) {
       const ann = await new Person(world).open();
       const ids = Array.from({ length: size }, () => world.code.createIdentity().id);
@@ -114,7 +127,7 @@ const SCENES = {
   },
   apps: {
     what: 'apps',
-    usual: 3,
+    sizes: [3, 30],
     async run(world, size, measure) {
       const ann = await new Person(world, size).open();
       const friends = await ann.befriend(5);
@@ -124,7 +137,7 @@ const SCENES = {
   },
   seen: {
     what: 'earlier events',
-    usual: 20_000,
+    sizes: [20_000, 200_000],
     async run(world, size, measure) {
       const ann = await new Person(world).open();
       await world.time.until(ann.node.pals.meet(world.code.createIdentity().id));
@@ -133,12 +146,13 @@ const SCENES = {
       await ann.restart(measure);
     },
   },
+  ...BOUND_SCENES,
 };
 
 /** V8 counts calls only in code that loads afterwards. @returns a function that gives the cost since its last call */
 async function startMeter() {
   let before = 0;
-  if (flags.calls !== true)
+  if (counted === undefined)
     return () => {
       const { user, system } = process.cpuUsage();
       const spentMs = (user + system) / 1_000 - before;
@@ -152,7 +166,8 @@ async function startMeter() {
   return async () => {
     const { result } = await session.post('Profiler.takePreciseCoverage');
     const functions = result.flatMap((script) => (/\/dist\/(?!tools)/.test(script.url) ? script.functions : []));
-    return functions.reduce((sum, { ranges }) => sum + Number(ranges[0]?.count), 0) / 1_000;
+    const counts = functions.flatMap(({ ranges }) => (counted === 'calls' ? ranges.slice(0, 1) : ranges.slice(1)));
+    return counts.reduce((sum, { count }) => sum + count, 0) / 1_000;
   };
 }
 
@@ -162,15 +177,35 @@ function sceneOf(name = '') {
   return SCENES[name];
 }
 
-/** In a process of its own. @param {string} checkout @param {string} name @returns {Record<string, number>[]} */
-function costsOf(checkout, name) {
-  const command = flags.calls === true ? ['--no-opt', import.meta.filename, '--calls'] : [import.meta.filename];
-  return [1, 10].map((factor) => {
-    const given = [...command, '--child', resolve(checkout), name, String(factor * sceneOf(name).usual)];
-    return JSON.parse(
-      execFileSync(process.execPath, given, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }),
-    );
-  });
+/** In a process of its own. @param {string} checkout @param {string} name @returns {Record<string, number>} */
+function costsOf(checkout, name, /** @type {number} */ size) {
+  const command = [
+    ...(counted === 'calls' ? ['--no-opt'] : []),
+    import.meta.filename,
+    ...(counted ? [`--${counted}`] : []),
+  ];
+  const given = [...command, '--child', resolve(checkout), name, String(size)];
+  return JSON.parse(execFileSync(process.execPath, given, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }));
+}
+
+/** Prints a scene's rows. @param {string} name @param {string[]} checkouts */
+function compare(name, checkouts) {
+  const { what, sizes: own } = sceneOf(name);
+  const sizes = flags.sizes?.split(',').map(Number) ?? own;
+  const turns = Array.from({ length: Number(flags.turns) }, () =>
+    checkouts.map((checkout) => sizes.map((size) => costsOf(checkout, name, size))),
+  );
+  const text = (/** @type {number} */ value) =>
+    value.toLocaleString('en', { maximumFractionDigits: value < 100 ? 1 : 0 });
+  for (const row of Object.keys(turns[0]?.[0]?.[0] ?? {})) {
+    const cells = checkouts.flatMap((_, build) => {
+      const [small = NaN, large = NaN] = sizes.map((__, at) =>
+        median(turns.map((turn) => Number(turn[build]?.[at]?.[row]))),
+      );
+      return [small, large, large / small].map(text);
+    });
+    console.log(`| ${sizes.map(text).join(' and ')} ${what}: ${[row, ...cells].join(' | ')} |`);
+  }
 }
 
 if (flags.child === true) {
@@ -181,25 +216,17 @@ if (flags.child === true) {
   const network = new code.MemoryNetwork({ schedule: (/** @type {() => void} */ run) => time.after(25, 0, run) });
   /** @type {Record<string, number>} */
   const costs = {};
-  await sceneOf(name).run({ code, time, network }, Number(size), async (row, work) => {
+  await sceneOf(name).run({ code, time, network }, Number(size), async (row, work, units = 1) => {
     await spent();
     await work();
-    costs[row] = await spent();
+    costs[row] = (await spent()) / units;
   });
   process.stdout.write(JSON.stringify(costs), () => process.exit());
 } else {
-  const unit = flags.calls === true ? 'thousand calls' : 'CPU, ms';
-  const columns = [`usual size: ${unit}`, 'ten times the size'];
-  if (flags.baseline !== undefined) columns.push('ratio to the baseline: usual', 'ten times');
+  const unit = counted === undefined ? 'CPU, ms' : `thousand ${counted}`;
+  const checkouts = [resolve(import.meta.dirname, '../..'), ...(flags.baseline === undefined ? [] : [flags.baseline])];
+  const columns = checkouts.flatMap((_, at) => [`${at === 0 ? unit : 'the baseline'}: small`, 'large', 'ratio']);
   console.log(`| scene | ${columns.join(' | ')} |\n|---|${'--:|'.repeat(columns.length)}`);
-  for (const name of positionals.length > 0 ? positionals : Object.keys(SCENES)) {
-    const { what, usual } = sceneOf(name);
-    const own = costsOf(resolve(import.meta.dirname, '../..'), name);
-    const others = flags.baseline === undefined ? [] : costsOf(flags.baseline, name);
-    for (const row of Object.keys(own[0] ?? {})) {
-      const ratios = others.map((costs, at) => (Number(own[at]?.[row]) / Number(costs[row])).toFixed(2));
-      const cells = [...own.map((costs) => Math.round(Number(costs[row])).toLocaleString('en')), ...ratios];
-      console.log(`| ${usual.toLocaleString('en')} ${what}: ${[row, ...cells].join(' | ')} |`);
-    }
-  }
+  const names = positionals.flatMap((name) => (name === 'bounds' ? Object.keys(BOUND_SCENES) : name));
+  for (const name of names.length > 0 ? names : Object.keys(SCENES)) compare(name, checkouts);
 }
