@@ -35,7 +35,7 @@ export async function compare(scenario, setting, options, say) {
   const seconds = PATIENCE_SECONDS + (options.seconds ?? 0);
   const fixtureOf = (/** @type {string} */ system) => {
     if (!fixtures.has(system) && scenario.prepare !== undefined)
-      fixtures.set(system, within(seconds, scenario.prepare(system, setting)));
+      fixtures.set(system, within(seconds, scenario.prepare(system, setting, options)));
     return fixtures.get(system);
   };
   try {

@@ -49,9 +49,9 @@ const RUNS = [
     figures: [figure('12 nodes, 20 messages a second', 'withGossip', 'cpuMicrosecondsPerDelivery', PER_DELIVERY)],
   },
   {
-    run: 'latency --seconds 3',
-    peers: [FLOOD],
-    figures: [figure('30 nodes, 50 messages a second', 'withGossip', 'latencyMs.p50', 'p50 latency, ms')],
+    run: 'request',
+    peers: ['jetstream', 'socket.io', 'ws'],
+    figures: [figure('a request and its answer', 'withGossip', 'micros.p50', 'p50 µs')],
   },
   {
     run: 'throughput --nodes 30 --bytes 256 --processes 1 --seconds 2',
@@ -119,7 +119,7 @@ export async function writeHeadline(say) {
     `"Other load" is the median share of the machine that other processes used during a run. ${stateOf(rows)}`,
     `\`npm run bench -- headline\` measures these rows again, and writes the table and the chart. To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](#bottlenecks) has the reasons.`,
     '## The systems',
-    `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes with \`withGossip\`, and 100 bytes of text elsewhere. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
+    `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes in floods with \`withGossip\`, and 100 bytes of text elsewhere. In [a request and its answer](#a-request-and-its-answer), only hearsay encrypts. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
     await setups(SYSTEMS),
     page.slice(page.indexOf(SCRIPTS)),
   ];
@@ -131,5 +131,5 @@ export async function writeHeadline(say) {
 function stateOf(rows) {
   return rows.every(({ foreignShare }) => foreignShare <= MAX_FOREIGN_SHARE)
     ? 'The machine was quiet.'
-    : `**Rows with more than ${MAX_FOREIGN_SHARE * 100} % are rough:** other load raises all CPU times and widens their spread, so differences of less than a fifth mean little there. The latency and the time for 1,000 messages are wall-clock times, which also include the wait for a core.`;
+    : `**Rows with more than ${MAX_FOREIGN_SHARE * 100} % are rough:** other load raises all CPU times and widens their spread, so differences of less than a fifth mean little there. The times for a request and for 1,000 messages are wall-clock times, which also include the wait for a core.`;
 }

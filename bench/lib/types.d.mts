@@ -159,7 +159,7 @@ export interface Scenario<F extends Fixture | undefined = Fixture | undefined> {
   readonly headline: string;
   settings(options: Options): readonly Setting[];
   /** Runs once for each system, before the first repetition. */
-  prepare?(system: string, setting: Setting): Promise<F>;
+  prepare?(system: string, setting: Setting, options: Options): Promise<F>;
   /** Resolves with `undefined` if the scenario does not apply to the system. */
   measure(system: string, setting: Setting, options: Options, fixture: F): Promise<Sample | undefined>;
 }
