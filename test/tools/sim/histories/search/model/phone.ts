@@ -52,8 +52,6 @@ export class Phone {
   removedAt: number | undefined;
   /** Until when it ran a version of the app without items. */
   lackedItemsUntil = 0;
-  /** The same for the version without the extra marks. */
-  lackedExtrasUntil = 0;
   /** When its node last started. */
   startedAt = 0;
   /** The device that was restored from its backup. */
