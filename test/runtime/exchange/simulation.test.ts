@@ -45,6 +45,43 @@ test.each(scenarios)(`large and small rumors keep their author's order: %s (SEED
   expect(outcome).toMatchObject({ missing: 0, overtaken: 0 });
 });
 
+test.each([
+  ['at once', {}],
+  ['slowly', { diskMs: 500 }],
+  ['with checkpoints', { checkpoints: 0.2 }],
+])(
+  `only its reader hears an addressed rumor, and nobody a withdrawn one, if journals write %s (SEED=${SEED})`,
+  (_, disk) => {
+    const outcome = simulate({
+      ...EVERYTHING,
+      nodes: 12,
+      fullDisks: 40,
+      addressed: 0.3,
+      withdrawn: 0.7,
+      ...disk,
+      seed: SEED,
+    });
+    expect(outcome).toMatchObject({ missing: 0, twice: 0, wrongReach: 0, leaked: 0 });
+    expect(outcome.withdrawals).toBeGreaterThan(0);
+  },
+);
+
+// With one hop, each loss is between neighbours. No node is killed, since the host saves the counts.
+test(`a log that wraps around reports each rumor that it drops before a reader has it (SEED=${SEED})`, () => {
+  const faults = { faultsMs: 2_000, cuts: 20, kills: 0, stalls: 0.05, slowApp: 0.1, addressed: 0.2 };
+  const outcome = simulate({
+    nodes: 4,
+    degree: 2,
+    rumors: 2_000,
+    hops: 1,
+    ...faults,
+    config: { maxRumors: 64 },
+    seed: SEED,
+  });
+  expect(outcome).toMatchObject({ unreported: 0, twice: 0, leaked: 0 });
+  expect(outcome.missing).toBeGreaterThan(0);
+});
+
 test(`a node that was away gets what it missed once, not once from each of its eight pals (SEED=${SEED})`, () => {
   const { missing, twice, awayCopies } = simulate({
     seed: SEED,

@@ -142,6 +142,8 @@ class Witness {
   readonly #neighbors = new Set<PeerId>();
   readonly #subscribers = new Map<PeerId, number>();
   readonly #watched = new Set<PeerId>();
+  /** Peers that have ended a watch, which may wait for its retry. */
+  readonly #kickers = new Set<PeerId>();
   readonly #delivered = new Set<RumorId>();
   readonly #held = new Set<RumorId>();
   #nowMs = NOW;
@@ -167,6 +169,13 @@ class Witness {
     for (const watched of this.#watched)
       if (!this.#allows(this.#core.config.hear, watched, false))
         this.faults.push(`${watched} is heard against the policy`);
+    const { hear, tell } = this.#core.config;
+    for (const pal of this.#targets)
+      if (this.#allows(hear, pal, false) && !this.#watched.has(pal) && !this.#kickers.has(pal))
+        this.faults.push(`${pal} is not heard, although the policy allows it`);
+    const isRefused = input.type === 'WatchAsked' && effects.some(({ type }) => type === 'Refuse');
+    if (isRefused && input.peer !== ANN && this.#allows(tell, input.peer, true))
+      this.faults.push(`${input.peer} is refused against the policy`);
     if (this.#quarantine.size > MAX_QUARANTINED || this.#bytes > 100) this.faults.push('the quarantine is too full');
   }
 
@@ -184,7 +193,10 @@ class Witness {
     if (input.type === 'PalsKicked') (input.list === 'targets' ? this.#targets : this.#leeches).clear();
     if (input.type === 'SubscriberLeft')
       this.#subscribers.set(input.peer, Math.max(0, (this.#subscribers.get(input.peer) ?? 0) - 1));
-    if (input.type === 'Kicked') this.#watched.delete(input.peer);
+    if (input.type === 'Kicked') {
+      this.#watched.delete(input.peer);
+      this.#kickers.add(input.peer);
+    }
     if (input.type === 'RumorHeard') this.#hear(input);
     if (input.type !== 'PalChanged' || input.peer === ANN) return;
     const list = input.change === 'meet' || input.change === 'part' ? this.#targets : this.#leeches;
