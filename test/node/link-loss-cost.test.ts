@@ -1,0 +1,26 @@
+import { expect, jest, test } from '@jest/globals';
+import { defineMarks, withGossip } from '../../src/index.ts';
+import { TopicPeers } from '../../src/runtime/exchange/topic-peers.ts';
+import { befriend, next, TestNetwork } from '../support/nodes.ts';
+
+const FRIENDS = 12;
+
+test('the end of many links does not pass over the log for each pair of friends', async () => {
+  const network = new TestNetwork();
+  const chat = () => withGossip({}, { marks: defineMarks({ line: String }) });
+  const ann = await network.node('ann');
+  const app = await ann.run('chat', chat());
+  for (let i = 0; i < FRIENDS; i += 1) {
+    const friend = await network.node(`friend-${i}`, { listen: false });
+    await friend.run('chat', chat());
+    await befriend(ann, friend);
+  }
+  await next(app.status$, ({ online }) => online.length === FRIENDS);
+  const passes = jest.spyOn(TopicPeers.prototype, 'unacknowledged');
+  try {
+    await ann.close();
+    expect(passes.mock.calls.length).toBeLessThanOrEqual(5 * FRIENDS);
+  } finally {
+    passes.mockRestore();
+  }
+});
