@@ -1,4 +1,5 @@
 /** The loss of a phone, where release 0.10 is a friend, the relay or the other device, or wrote the directory. */
+import { cpSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
 import { MemoryNetwork } from '../../src/transport/memory-transport.ts';
@@ -7,6 +8,7 @@ import { newDir } from '../store/keeper/embedded.ts';
 import { befriend, next } from '../support/nodes.ts';
 import { until } from '../support/until.ts';
 import { preload, TENTH, versionOf } from '../support/version.ts';
+import { run } from '../tools/cli/command.ts';
 import { schemas } from '../wrapper/items/lenders.ts';
 
 type Library = typeof today;
@@ -62,6 +64,62 @@ test('a restored phone on 0.10 gets the lines that 0.10 has left for the lost on
   await (await come(old, ann.place)).app.publish('line', 'three');
   await until(() => phone.lines.length > lines.length);
   expect(phone.lines).toEqual([...lines, 'three']);
+});
+
+test('a relay on 0.10 holds the envelopes that wait for a restored phone, and 0.10 can run on their writer meanwhile', async () => {
+  const { old, come } = await town();
+  const [ann, bob] = [await come(old, placeOf('ann')), await come(old, placeOf('bob'))];
+  await befriend(ann.node, bob.node);
+  await until(() => ann.node.metrics().outbox?.readers === 1);
+  const backup = await bob.node.me.backup();
+  await bob.leave();
+  await ann.app.publish('line', 'one');
+  await ann.leave();
+  const phone = await come(old, placeOf('phone'), { backup, keepers: [], outbox: false });
+  await phone.node.me.remove(bob.node.id, { now: true });
+  const laptop = await come(old, placeOf('laptop'), { link: await phone.link() });
+  await until(() => laptop.node.pals.targets().includes(ann.node.id) && laptop.node.me.devices.length === 2);
+  await phone.node.close();
+
+  const updated = await come(today, ann.place);
+  await until(() => updated.node.pals.mutuals().join() === laptop.node.id);
+  for (const one of [laptop, updated]) await one.leave();
+  await (await come(old, ann.place)).leave();
+  await come(today, ann.place);
+  const again = await come(old, phone.place);
+  await until(() => again.lines.length > 0);
+  expect(again.lines).toEqual(['one']);
+});
+
+test('a laptop that 0.10 has linked does not name the item of a former friend on 0.10 who has known it', async () => {
+  const { old, come } = await town();
+  const [ann, bob] = [await come(old, placeOf('ann')), await come(old, placeOf('bob'))];
+  await befriend(ann.node, bob.node);
+  const first = await come(old, placeOf('laptop'), { link: await bob.link() });
+  await ann.app.publish('offer', { id: 'drill', what: 'drill' });
+  await first.shows(1);
+  await until(() => first.node.peers.includes(ann.node.id) && ann.node.pals.mutuals().includes(first.node.id));
+  await first.leave();
+  const laptop = await come(today, first.place);
+  await ann.node.pals.part(bob.node.id);
+  await until(() => !laptop.node.pals.mutuals().includes(ann.node.id));
+  await laptop.leave();
+  const again = await come(today, first.place);
+  await again.leave();
+  expect(again.events.filter(({ name }) => name === 'unrecovered')).toEqual([]);
+});
+
+test('on a directory of 0.10, which has no record of its keepers, the command names what a removal loses', async () => {
+  const { old, come } = await town();
+  const [ann, bob] = [await come(old, placeOf('ann')), await come(old, placeOf('bob'))];
+  const home = await ann.node.group('home');
+  await bob.node.accept(await home.invite());
+  const phone = await come(old, placeOf('phone'), { link: await ann.link() });
+  await next(home.people$, (people) => people.some(({ devices }) => devices.includes(phone.node.id)));
+  await next(home.keepers$, (keepers) => keepers.some(({ hasAll }) => hasAll));
+  for (const one of [phone, bob, ann]) await one.leave();
+  const { errors } = await run(['devices', '--remove', phone.node.id, '-d', ann.place.dir]);
+  expect(errors.join()).toMatch(/Open your app now.*only there is lost/);
 });
 
 test('a barred phone on 0.10 gets the withdrawal of an item that 0.10 has published', async () => {
@@ -120,6 +178,26 @@ test('the removal of a phone on 0.10 names its unanswered reply', async () => {
 test('a laptop on 0.10 skips the record with the sealed reply, and shows the reply', async () => {
   const { laptop } = await afterReply((old) => [today, old]);
   expect(laptop.app.replies()).toMatchObject([{ data: 'Friday?', state: 'left' }]);
+});
+
+test('a device on 0.10 gets a block from one that has returned to a copy which 0.10 wrote', async () => {
+  const { old, come } = await town();
+  const [forgotten, later] = ['ab'.repeat(32), 'cd'.repeat(32)] as [today.PeerId, today.PeerId];
+  const first = await come(old, placeOf('phone'));
+  const laptop = await come(old, placeOf('laptop'), { link: await first.link() });
+  await first.leave();
+  const copy = { ...first.place, dir: newDir() };
+  cpSync(first.place.dir, copy.dir, { recursive: true });
+  const second = await come(old, first.place);
+  await second.node.pals.block(forgotten);
+  await until(() => laptop.node.pals.blocked().length === 1);
+  for (const one of [second, laptop]) await one.leave();
+
+  const alone = await come(today, copy, { keepers: [], outbox: false });
+  await alone.node.pals.block(later);
+  const again = await come(old, laptop.place);
+  await until(() => again.node.pals.blocked().length === 2);
+  expect(again.node.pals.blocked().toSorted()).toEqual([forgotten, later]);
 });
 
 test('a device on 0.10 follows blocks that are numbered by the time, and more unblocks than the map holds', async () => {
