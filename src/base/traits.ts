@@ -33,8 +33,8 @@ export interface Traits {
   readonly isHandlerless: boolean;
   /** Sees each poke of the app's handle during the call, before it waits in the queue. Never throws. */
   readonly noteCall: (command: MarkedData) => void;
-  /** Whether a poke may give somebody access to the apps' messages. Their earlier calls are then handled first. */
-  readonly admitsReader: (command: MarkedData) => boolean;
+  /** Whether a poke may change who reads the apps' messages. Their earlier calls are then handled first. */
+  readonly changesReaders: (command: MarkedData) => boolean;
 }
 
 export interface AgentWithTraits extends Agent {
@@ -57,7 +57,7 @@ export const PLAIN_TRAITS: Traits = {
   answersWatches: false,
   isHandlerless: false,
   noteCall: () => undefined,
-  admitsReader: () => false,
+  changesReaders: () => false,
 };
 
 export function traitsOf(agent: Agent): Traits {

@@ -248,3 +248,14 @@ describe('`audience` runs at the call', () => {
     expect([ann.got, cat.got]).toEqual([[], ['ace']]);
   });
 });
+
+test('`part` does not take earlier messages from the member of a label', async () => {
+  const { table, bot, ann } = await Table.seated();
+  await table.until(bot.node.pals.meet(ann.id, ['family']));
+  const notes = EARLIER.map((text) => bot.whisper(text, FAMILY));
+  await table.after(
+    ...notes,
+    bot.node.pals.part(ann.id, ['family']).then(() => bot.whisper('later', FAMILY)),
+  );
+  expect(ann.got).toEqual(EARLIER);
+});
