@@ -18,6 +18,10 @@ test("`enterWith` for one message reaches no other, and a call's async resource 
     listener: ['the start'],
     received$: ['the start'],
     batched: ['the start'],
+    incoming: ['the start'],
+    entered: ['the start'],
+    // What `incoming` has entered for this very message.
+    unbatched: ['an earlier sender'],
     held: ['the start'],
     keepsResources: false,
   });

@@ -4,14 +4,13 @@
  */
 import type { Mark, MarkedData } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
-import { isBytes } from '../../base/util/is-bytes.ts';
 import { chooseAudience, droppedReaders, type Surplus } from '../../marks/audience.ts';
 import { copyPlain } from '../../marks/deep-copy.ts';
 import { ruleOf, type MarkCodec } from '../../marks/define-marks.ts';
 import type { ItemAudience } from '../../marks/mark-schemas.ts';
-import { isPlain } from '../../marks/payload-cbor-encoder.ts';
 import { GOSSIP_PUBLISH_MARK } from '../../marks/reserved-paths.ts';
 import { validate } from '../../marks/schema-validation.ts';
+import { isCopy } from './is-copy.ts';
 
 interface Choice extends MarkedData {
   readonly surplus: Surplus | undefined;
@@ -35,16 +34,38 @@ export function chooseNow(message: MarkedData, marks: MarkCodec, source?: object
   choices.set(message, { mark, data: copyPlain(data), surplus, result: resultOf(message, marks, surplus) });
 }
 
-/**
- * {@link chooseNow} for the poke behind `app.publish`.
- * @param copiesInstances otherwise an instance of a class is read only at its turn, and may have other readers by then
- */
+/** {@link chooseNow}, unless the data hold an instance of a class. That is read later, and may name others by then. */
+export function chooseIfPlain(message: MarkedData, marks: MarkCodec): void {
+  if (ruleOf(marks, message.mark)?.audience === undefined) return;
+  let isPlain = true;
+  copyPlain(message.data, () => (isPlain = false));
+  if (isPlain) chooseNow(message, marks);
+}
+
+/** {@link chooseNow} for the poke behind `app.publish`. */
 export function chooseForPublish({ mark, data }: MarkedData, marks: MarkCodec, copiesInstances: boolean): void {
-  const message = Object(data) as MarkedData;
-  if (mark !== GOSSIP_PUBLISH_MARK || ruleOf(marks, message.mark)?.audience === undefined) return;
-  let isFixed = true;
-  if (!copiesInstances) copyPlain(message.data, () => (isFixed = false));
-  if (isFixed) chooseNow(message, marks);
+  if (mark === GOSSIP_PUBLISH_MARK) (copiesInstances ? chooseNow : chooseIfPlain)(Object(data) as MarkedData, marks);
+}
+
+/** For hearsay's own copy of a message, whose instances of classes are other objects. */
+export function copyChoice(source: object, copy: MarkedData): void {
+  const choice = choices.get(source);
+  if (choice !== undefined) choices.set(copy, { ...choice, data: copyPlain(copy.data) });
+}
+
+/**
+ * Refuses an output of unknown origin if its readers differ from those of its twin. Equal data do not prove that it is
+ * that message, so neither choice is safe.
+ */
+export function refuseIfReaddressed(output: object, twin: object): void {
+  const [now, atCall] = [choices.get(output), choices.get(twin)];
+  if (now?.result === undefined || now.result instanceof HearsayError || atCall?.result === undefined) return;
+  if (!isCopy(atCall.data, now.data)) return;
+  if (atCall.result instanceof HearsayError) return void choices.set(output, atCall);
+  if (isCopy(atCall.result.to, now.result.to)) return;
+  const message = `Nobody gets this \`${now.mark}\`: \`outgoing\` has rebuilt it, and \`audience\` now names other readers than at the call. Emit \`{ ...message, data }\` in place of \`{ mark, data }\`.`;
+  const result = new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', message, value: 'readers-changed' });
+  choices.set(output, { ...now, result });
 }
 
 /** For another form of the same message. */
@@ -101,23 +122,4 @@ function misfitOf({ mark, data }: MarkedData, marks: MarkCodec): string | undefi
   const schema = ruleOf(marks, mark)?.schema;
   const checked = schema && validate(schema, data);
   return checked?.ok === false ? checked.reason : undefined;
-}
-
-/**
- * Whether `other` is what `copyPlain` makes of `one`.
- * @param compared ends cycles
- */
-function isCopy(one: unknown, other: unknown, compared = new Map<object, object>()): boolean {
-  if (Object.is(one, other)) return true;
-  if (isBytes(one) && isBytes(other)) return one.length === other.length && one.every((byte, at) => byte === other[at]);
-  if (!isCopied(one) || !isCopied(other) || Array.isArray(one) !== Array.isArray(other)) return false;
-  if (compared.has(one)) return compared.get(one) === other;
-  compared.set(one, other);
-  const keys = Object.keys(one);
-  if (keys.length !== Object.keys(other).length) return false;
-  return keys.every((key) => key in other && isCopy(one[key], other[key], compared));
-}
-
-function isCopied(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && (Array.isArray(value) || isPlain(value));
 }

@@ -14,6 +14,8 @@ const POLL_MS = 100;
 
 export interface UnheardPort {
   isUnheard(mark: Mark): boolean;
+  /** Drops and reports the event of a person who has been blocked since it came. */
+  dropsIfBlocked(event: Message): boolean;
   dispatch(event: Message): void;
   report(event: AgentEvent): void;
   /** {@link UnheardEvents.atRisk} has changed. */
@@ -128,7 +130,8 @@ export class UnheardEvents {
     }
     this.#waiting.clear();
     for (const event of this.#held.takeAll()) {
-      if (this.#waiting.has(event.mark) || this.#port.isUnheard(event.mark)) this.#hold(event);
+      if (this.#port.dropsIfBlocked(event)) this.#isCounted = false;
+      else if (this.#waiting.has(event.mark) || this.#port.isUnheard(event.mark)) this.#hold(event);
       else {
         this.#isCounted = false;
         this.#heard.add(event.mark);

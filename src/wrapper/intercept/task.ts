@@ -13,6 +13,8 @@ export interface Arrival {
   readonly hops: number;
   readonly src: PeerId;
   readonly admin: boolean;
+  /** See `Output.twin`. A block of its sender drops this message. */
+  readonly twin?: Message | undefined;
 }
 
 /** A target's filter for echoes. */

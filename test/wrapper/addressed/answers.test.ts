@@ -1,6 +1,6 @@
 /** An answer of `onWatch` goes no further than the message that it repeats. */
 import { describe, expect, test } from '@jest/globals';
-import { map } from 'rxjs';
+import { map, mergeMap, bufferCount, pipe } from 'rxjs';
 import * as z from 'zod';
 import { defineMarks, save, withGossip, type Agent, type GossipApp } from '../../../src/index.ts';
 import { named } from '../../outbox/visitors.ts';
@@ -78,6 +78,45 @@ describe('hops', () => {
     await table.after(befriend(ann.node, cat.node));
     await table.after(befriend(cat.node, dan.node));
     expect(dan.texts).toEqual(['of Ann']);
+  });
+
+  test.each([true, false])('a handler that fails adds no hop (durable: %s)', async (durable) => {
+    const { table, ann, bob, cat } = await archivists({ rule, sharing: { hops: 1, durable } });
+    await table.after(ann.app.poke('share', { text: 'boom' }), bob.app.poke('share', { text: 'of Bob' }));
+    await table.after(befriend(bob.node, cat.node));
+    expect([bob.texts.includes('boom'), cat.texts]).toEqual([true, ['of Bob']]);
+  });
+
+  test('an update whose schema drops a field adds no hop', async () => {
+    const { table, ann, bob, cat } = await archivists({ rule, sharing: { hops: 1 } });
+    await table.after(ann.app.poke('share', { text: 'of Ann' }), bob.app.poke('share', { text: 'of Bob' }));
+    bob.rule = z.object({ text: z.string() });
+    await table.restart(bob);
+    await table.after(befriend(bob.node, cat.node));
+    expect(cat.texts).toEqual(['of Bob']);
+  });
+
+  test('signed answers that `outgoing` has only rebuilt keep their author and hops', async () => {
+    const { table, bot, ann, cat } = await Table.seated('link', (one) => (one.sharing = { hops: 2 }));
+    const marks = defineMarks({ line: { schema: String, signed: true, repeat: true } });
+    const answers: ReturnType<typeof marks.answer>[] = [];
+    const agent: Agent = {
+      onAgent: (wire, sign) => {
+        const heard = marks.heard(wire, sign);
+        if (heard?.mark === 'line') answers.push(marks.answer('line', heard.data, heard.signature));
+      },
+      onWatch: () => answers,
+    };
+    const outgoing = pipe(
+      bufferCount<{ mark: string; data: unknown }>(2),
+      mergeMap((pair) => pair.map(({ mark, data }) => ({ mark, data }))),
+    );
+    await table.replace(bot, withGossip(agent, { marks, outgoing } as never));
+    await table.after(ann.app.publish('line', 'near', 1), ann.say('far'));
+    const lines: unknown[] = [];
+    const dan = await table.add('dan', (one) => (one.onLine = (text, { by }) => lines.push([text, by])));
+    await table.after(befriend(bot.node, dan.node));
+    expect([lines, cat.got]).toEqual([[['far', ann.id]], ['far']]);
   });
 
   test('`hops: 0` from `outgoing` holds an answer back', async () => {
