@@ -1,6 +1,10 @@
 /** The agent inside `withGossip`. Its hooks have symbols, since an app's agent may have methods of any name. */
 import type { Agent, Bowl, Effect, Effects, MarkedData, Sign } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
+import type { PeerId } from '../base/ids.ts';
+
+/** The `src` of a message whose neighbour is not known. */
+export const UNKNOWN_SENDER = '0'.repeat(64) as PeerId;
 
 /** The hook of an item or a reply, which is listed only once `incoming` has let it through. */
 export const LET_THROUGH: unique symbol = Symbol('letThrough');

@@ -139,7 +139,7 @@ test('a member’s message in a group is not `admin`', async () => {
   expect(bob.got).toEqual([{ data: 'a', by: nodes[0].id, src: nodes[0].id, admin: false }]);
 });
 
-test('a backlog whose neighbour was kept off the disk is not `admin` after a restart', async () => {
+test('a backlog whose neighbour was kept off the disk has no `src`, and is not `admin`, after a restart', async () => {
   const { people, nodes, settle } = await row(2);
   const pass = { pass: 'stem', hops: 2 } as const;
   const stuck = await nodes[1].run(
@@ -151,7 +151,7 @@ test('a backlog whose neighbour was kept off the disk is not `admin` after a res
   await people.until(stuck.close());
   const bob = await run(nodes[1], pass);
   await settle();
-  expect(bob.got).toEqual([{ data: 'a', by: nodes[0].id, src: nodes[1].id, admin: false }]);
+  expect(bob.got).toEqual([{ data: 'a', by: nodes[0].id, src: '0'.repeat(64), admin: false }]);
 });
 
 describe('`outgoing`', () => {
