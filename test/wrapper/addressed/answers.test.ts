@@ -89,7 +89,8 @@ describe('hops', () => {
 
   test('an update whose schema drops a field adds no hop', async () => {
     const { table, ann, bob, cat } = await archivists({ rule, sharing: { hops: 1 } });
-    await table.after(ann.app.poke('share', { text: 'of Ann' }), bob.app.poke('share', { text: 'of Bob' }));
+    const tagged = { text: 'of Ann', tags: ['old'] };
+    await table.after(ann.app.poke('share', tagged), bob.app.poke('share', { text: 'of Bob' }));
     bob.rule = z.object({ text: z.string() });
     await table.restart(bob);
     await table.after(befriend(bob.node, cat.node));
