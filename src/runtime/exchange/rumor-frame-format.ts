@@ -4,7 +4,7 @@
  *
  *     0  u8   kind: 1 Rumor, 2 Offer, 3 Lost, 4 Want, 5 Ack
  *     1  u8   hops: how much further the receiver may forward the rumor
- *     2  u16  0
+ *     2  u16  flags: bit 0 is `LAST_HOP`
  *     4  u32  length: the bytes of the body. An Ack or a Lost has its count here instead, and ends after it
  *     8  16 B the first half of the rumor's id
  *    24  body: a byte with the length of the mark, the mark, the payload. Only a Rumor has one
@@ -30,6 +30,12 @@ export const ACK = 5;
 /** An Ack leaves as soon as it covers this many records. Otherwise it piggybacks, or leaves after `ACK_DELAY_MS`. */
 export const ACK_AT = 256;
 export const ACK_DELAY_MS = 1_000;
+
+/**
+ * A flag of a Rumor or an Offer, which the writer takes as part of its `hops`: not even a linked device of the
+ * sender gives a hop back.
+ */
+export const LAST_HOP = 0x100;
 
 export const HOPS_AT = 1;
 export const SOURCE_AT = 2;
@@ -86,6 +92,10 @@ export class RumorFrameReader {
     this.end = at + bytesOf(kind, this.length);
     if (this.end > this.bytes.length || kind < RUMOR) throw new RangeError('malformed frame');
     return true;
+  }
+
+  get isLastHop(): boolean {
+    return (this.view.getUint16(this.at + HOPS_AT, true) & LAST_HOP) !== 0;
   }
 
   get idAt(): number {

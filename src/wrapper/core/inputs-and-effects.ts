@@ -188,7 +188,15 @@ export type GossipEffect<Body> =
       readonly body: Body;
     }
   | { readonly type: 'ForgetHeld'; readonly id: RumorId }
-  | { readonly type: 'Answer'; readonly to: PeerId; readonly id: RumorId; readonly hops: number; readonly body: Body }
+  | {
+      readonly type: 'Answer';
+      readonly to: PeerId;
+      readonly id: RumorId;
+      readonly hops: number;
+      readonly body: Body;
+      /** It repeats no message, and is for this subscriber alone. */
+      readonly isLastHop?: true;
+    }
   /** Delivers a rumor to the inner agent, as an event of its own. */
   | { readonly type: 'Deliver'; readonly id: RumorId; readonly from: PeerId; readonly body: Body }
   /**

@@ -14,6 +14,7 @@ import {
   type Effect,
   type Rumor,
 } from '../../base/agent.ts';
+import { isOwnDevice } from '../../base/own-devices.ts';
 import { withSignature } from '../../marks/define-marks.ts';
 import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import { FORBIDDEN } from '../core/hear-tell-enforcement.ts';
@@ -110,7 +111,8 @@ type RumorEffect = Extract<
 >;
 
 /** Translates the effects that only wrappers may return to the host. */
-function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effect {
+function rumorEffect(effect: RumorEffect, bowl: Bowl): Effect {
+  const { our, seen, isFollowed } = bowl;
   switch (effect.type) {
     case 'Relay': {
       const { maxHops, isSilent, isDiscreet, isPublic } = effect;
@@ -128,7 +130,8 @@ function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effe
     }
     case 'Answer': {
       const { to, id, body, hops } = effect;
-      return { type: 'answer', to, id, body: bytesOf(body), hops, ...(body.load && { load: body.load }) };
+      const flag = effect.isLastHop === true && isOwnDevice(to, bowl) ? { isLastHop: true } : undefined;
+      return { type: 'answer', to, id, body: bytesOf(body), hops, ...(body.load && { load: body.load }), ...flag };
     }
     case 'Deliver': {
       const { id, from, body } = effect;

@@ -1,5 +1,6 @@
 /** Outside a group, only a linked device is the user. */
 import { expect, test } from '@jest/globals';
+import { defineMarks, withGossip, type Agent } from '../../../src/index.ts';
 import { befriend } from '../../support/nodes.ts';
 import { FAMILY, only, Table } from './table.ts';
 
@@ -39,4 +40,20 @@ test('a note that waits for a friend does not flood once that node is a linked d
   await table.after(ann.say('next'));
   await table.pass(60_000);
   expect([ann.got, cat.got]).toEqual([['password'], ['next']]);
+});
+
+test.each([1, 100])('an answer for a linked device goes no further (padded to %i)', async (size) => {
+  const { table, bot, ann } = await Table.seated('link', (one) => (one.sharing = { hops: 1 }));
+  const phone = await table.link(bot);
+  const marks = defineMarks({ line: String });
+  const got: Record<string, string[]> = { phone: [], ann: [] };
+  for (const [name, player] of Object.entries({ phone, ann })) {
+    await table.replace(player, withGossip({}, { marks }));
+    player.app.received$.subscribe(({ data }) => got[name]?.push(String(data).trim()));
+  }
+  const draft = marks.answer('line', 'draft'.padEnd(size));
+  const agent: Agent = { onWatch: (_, { src }) => (src === phone.id ? draft : undefined) };
+  await table.replace(bot, withGossip(agent, { marks }));
+  await table.after(bot.say('for all'));
+  expect(got).toEqual({ phone: ['draft', 'for all'], ann: ['for all'] });
 });

@@ -309,7 +309,7 @@ rows('first answers', [
     name: 'a first answer that we do not remember has 0 hops',
     config: { hops: 9, tell: 'anybody' },
     input: answers(undefined),
-    effects: [{ type: 'Answer', to: BOB, id: ID, hops: 0, body: 'latest' }],
+    effects: [{ type: 'Answer', to: BOB, id: ID, hops: 0, body: 'latest', isLastHop: true }],
   },
   {
     name: 'a first answer never has more hops than `maxHops` allows',
