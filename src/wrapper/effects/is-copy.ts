@@ -6,7 +6,7 @@ import { isPlain } from '../../marks/payload-cbor-encoder.ts';
  * Whether `other` is what `copyPlain` makes of `one`.
  * @param compared ends cycles
  */
-export function isCopy(one: unknown, other: unknown, compared = new Map<object, object>()): boolean {
+export function isCopy(one: unknown, other: unknown, compared: Map<object, object> = new Map()): boolean {
   if (Object.is(one, other)) return true;
   if (isBytes(one) && isBytes(other)) return one.length === other.length && one.every((byte, at) => byte === other[at]);
   if (!isCopied(one) || !isCopied(other) || Array.isArray(one) !== Array.isArray(other)) return false;
