@@ -10,9 +10,7 @@ import {
   wait,
   watch,
   type Bowl,
-  type CountReport,
   type Effect,
-  type Rumor,
 } from '../../base/agent.ts';
 import { isOwnDevice } from '../../base/own-devices.ts';
 import { withSignature } from '../../marks/define-marks.ts';
@@ -32,30 +30,10 @@ import {
   QUARANTINE_KEYS,
   timerWire,
 } from '../saved/reserved-names.ts';
+import { COUNTED } from './reports.ts';
 
 const PALS_AGENT = 'pals';
 const OVERLAY_AGENT = 'overlay';
-
-interface CountEffect {
-  readonly type: 'report';
-  readonly report: CountReport;
-}
-
-/** Preallocated reports that only count a rumor, used while nobody reads the app's rumor streams. */
-export const COUNTED: Readonly<Record<CountReport['what'], CountEffect>> = {
-  published: counted('published'),
-  received: counted('received'),
-  relayed: counted('relayed'),
-  blocked: counted('blocked'),
-};
-
-function counted(what: CountReport['what']): CountEffect {
-  return { type: 'report', report: { type: 'counted', what, count: 1 } };
-}
-
-export function receivedEffect(rumor: Rumor): Effect {
-  return { type: 'report', report: { type: 'received', rumor } };
-}
 
 export function hostEffect(effect: GossipEffect<Body>, bowl: Bowl): Effect {
   const { our, agent } = bowl;

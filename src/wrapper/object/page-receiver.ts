@@ -14,7 +14,7 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import { LinkedCalls } from '../../marks/linked-calls.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import type { GossipCore } from '../core/gossip-core.ts';
-import { receivedEffect } from '../effects/core-to-host-effects.ts';
+import { receivedEffect } from '../effects/reports.ts';
 import type { StaticSettings } from '../effects/route-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
 import { blockedAuthor } from '../rumor/rumor-validator.ts';

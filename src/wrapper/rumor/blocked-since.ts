@@ -1,7 +1,7 @@
 /** Applies a block to a message that arrived before it, and still waits for the app. */
 import type { Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { COUNTED } from '../effects/core-to-host-effects.ts';
+import { COUNTED } from '../effects/reports.ts';
 
 /**
  * A friend's signed message is spared although a blocked peer has brought it, since the friend's own copy counts as a
