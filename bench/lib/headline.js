@@ -11,7 +11,7 @@ import { CHATS } from './systems.js';
 
 const PAGE = new URL('../../BENCHMARKS.md', import.meta.url);
 /** From this heading on, the page is written by hand. */
-const SCRIPTS = '## Scripts';
+const BY_HAND = '## Measurements by subject';
 const CHART = 'docs/pictures/headline.svg';
 const REPETITIONS = 3;
 const FLOOD = 'ws-sealed-batched';
@@ -27,22 +27,8 @@ const SYSTEMS = [
 
 const PER_DELIVERY = 'CPU µs per delivery';
 
-/** @type {readonly { run: string, peers: readonly string[], figures: readonly Figure[] }[]} */
+/** The core's rows come first. @type {readonly { run: string, peers: readonly string[], figures: readonly Figure[] }[]} */
 const RUNS = [
-  {
-    run: 'app --seconds 1',
-    peers: ['hypercore', 'gossipsub', 'automerge'],
-    figures: [
-      figure('five friends, busy', 'app.call', 'busyMicros', PER_DELIVERY),
-      { ...figure('five friends, busy', 'inPlace', 'busyMicros', PER_DELIVERY), system: 'hearsay-in-place' },
-      { ...figure('five friends, busy', 'state', 'busyMicros', PER_DELIVERY), system: 'hearsay-state' },
-    ],
-  },
-  {
-    run: 'long-log',
-    peers: ['short-log'],
-    figures: [figure('after 100,000 calls', 'app.call', 'busyMicros', PER_DELIVERY)],
-  },
   {
     run: 'low-rate',
     peers: [FLOOD],
@@ -57,6 +43,20 @@ const RUNS = [
     run: 'throughput --nodes 30 --bytes 256 --processes 1 --seconds 2',
     peers: [FLOOD],
     figures: [figure('30 busy nodes', 'withGossip', 'cpuMicrosecondsPerDelivery', PER_DELIVERY)],
+  },
+  {
+    run: 'app --seconds 1',
+    peers: ['hypercore', 'gossipsub', 'automerge'],
+    figures: [
+      figure('five friends, busy', 'app.call', 'busyMicros', PER_DELIVERY),
+      { ...figure('five friends, busy', 'inPlace', 'busyMicros', PER_DELIVERY), system: 'hearsay-in-place' },
+      { ...figure('five friends, busy', 'state', 'busyMicros', PER_DELIVERY), system: 'hearsay-state' },
+    ],
+  },
+  {
+    run: 'long-log',
+    peers: ['short-log'],
+    figures: [figure('after 100,000 calls', 'app.call', 'busyMicros', PER_DELIVERY)],
   },
   {
     run: 'chat',
@@ -96,6 +96,7 @@ function figure(work, api, column, unit) {
  * @returns {Promise<boolean>} whether everything was measured
  */
 export async function writeHeadline(say) {
+  if (!readFileSync(PAGE, 'utf8').includes(BY_HAND)) throw new Error(`BENCHMARKS.md has no heading "${BY_HAND}".`);
   /** @type {Ratios[]} */
   const rows = [];
   const commands = [];
@@ -121,7 +122,7 @@ export async function writeHeadline(say) {
     '## The systems',
     `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes in floods with \`withGossip\`, and 100 bytes of text elsewhere. In [a request and its answer](#a-request-and-its-answer), only hearsay encrypts. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
     await setups(SYSTEMS),
-    page.slice(page.indexOf(SCRIPTS)),
+    page.slice(page.indexOf(BY_HAND)),
   ];
   writeFileSync(PAGE, parts.join('\n\n'));
   return true;
