@@ -29,7 +29,7 @@ test('the manual has the sentence that each excuse quotes', () => {
 
 test('a limit or a fault requires its report, or quotes a row of the silent losses', () => {
   const issues = readFileSync(new URL('known-issues.md', DOCS), 'utf8');
-  const rows = /^## Silent losses.*?(?=^## )/ms.exec(issues)?.[0] ?? '';
+  const rows = issues.match(/^### Silent.*?(?=^#)/gms)?.join() ?? '';
   const silent = Object.entries({ ...EXCUSES, ...LAPSE_EXCUSES }).filter(([, excuse]) => isSilentLoss(excuse));
   expect(silent.filter(([, { manual }]) => !rows.includes(manual)).map(([name]) => name)).toEqual([]);
 });

@@ -84,7 +84,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'own-from-quarantine': {
     class: 'fault',
-    manual: 'and a later update adds it again. Your handler then gets your own message.',
+    manual: 'Her handler then gets her own message, as if a friend had sent it.',
     promises: ['once'],
     applies: ({ settings }, { phone, message }) =>
       settings.pass !== undefined &&
@@ -131,7 +131,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'echo-forgotten': {
     class: 'limit',
-    manual: 'A target that hands a delivery back after a restart, or after 16,384 newer ones, publishes it again.',
+    manual: 'A very late echo is published as a new message.',
     promises: ['no-echo'],
     applies: isEchoLate,
   },
@@ -167,13 +167,13 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'body-lost': {
     class: 'fault',
-    manual: "A relay can lack the content of a large message although the sender's status has allowed closing",
+    manual: 'The status can allow closing although a large message is not at the relay.',
     promises: ['closing'],
     applies: (ledger, { message }) => message !== undefined && mayLackBody(ledger, message),
   },
   'behind-lost-body': {
     class: 'fault',
-    manual: "A relay can lack the content of a large message although the sender's status has allowed closing",
+    manual: 'The status can allow closing although a large message is not at the relay.',
     promises: ['closing'],
     applies: (ledger, { phone, message }) =>
       message?.kind === 'line' &&
@@ -238,7 +238,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'choice-about-lost-device': {
     class: 'inherent',
-    manual: 'A block covers only the devices that your node knows of.',
+    manual: 'A block covers the devices that your node knows of.',
     promises: ['choice-holds'],
     applies(ledger, { choice }) {
       if (choice === undefined || choice.tick < ledger.beganAt) return false;
@@ -362,7 +362,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'introduces-again': {
     class: 'inherent',
-    manual: 'your device repeats a small introduction at the relay, with pauses that grow from an hour to 30 days',
+    manual: 'Her node keeps repeating the introduction, with pauses that grow from an hour to 30 days.',
     promises: ['rests'],
     // No API says whom an introduction is for, so it takes a device with which this one is not friends both ways.
     applies: (ledger, { phone }) =>
