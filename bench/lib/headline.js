@@ -27,7 +27,8 @@ const SYSTEMS = [
 
 const PER_DELIVERY = 'CPU µs per delivery';
 
-/** The core's rows come first. @type {readonly { run: string, peers: readonly string[], figures: readonly Figure[] }[]} */
+// The core's rows come first.
+/** @type {readonly { run: string, peers: readonly string[], figures: readonly Figure[] }[]} */
 const RUNS = [
   {
     run: 'low-rate',

@@ -1,10 +1,10 @@
 /** Waits until the relay has a change of the members. Before that, the change holds only on this device. */
 import type { GroupCore } from '../core/group-core.ts';
 import type { Group } from '../group-types.ts';
-import { syncUntil } from '../invites/personal/named-keepers.ts';
 import { usesNamedKeepers } from '../keepers/client/named-keeper-state.ts';
 import { isFull } from '../keepers/client/remote-store-state.ts';
 import { shownGroupOf } from './group-internals.ts';
+import { syncUntil } from './sync-until.ts';
 
 /** Exchanges the membership log with the relay. @returns `false` if that has stalled */
 export async function syncMembers(group: Group): Promise<boolean> {

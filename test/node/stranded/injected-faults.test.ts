@@ -1,4 +1,7 @@
-/** The audit notices a cursor or a backlog that passes a logged message without an Ack. Each fault loses two lines for Bob. */
+/**
+ * The audit notices a cursor or a backlog that passes a logged message without an Ack. Each fault loses two lines for
+ * Bob.
+ */
 import { describe, expect, jest, test } from '@jest/globals';
 import { Exchange } from '../../../src/runtime/exchange/exchange.ts';
 import type { Peer } from '../../../src/runtime/exchange/peer.ts';

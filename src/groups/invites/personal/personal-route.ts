@@ -10,6 +10,7 @@ import { isName } from '../../../marks/name-validation.ts';
 import type { Invite } from '../../../pals/invite-link.ts';
 import { memberHash } from '../../../pals/invite-table.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
+import { STALLED_MS, syncUntil } from '../../api/sync-until.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { GroupShell, GroupShellPort } from '../../core/group-shell.ts';
 import { admitOffline, membersOf } from '../offline-device-admission.ts';
@@ -23,7 +24,7 @@ import type { GroupWelcome, InvitedTo } from '../group-registry-agent.ts';
 import type { GroupRegistry } from '../group-registry.ts';
 import type { JoinRoute } from '../invite-redemption-client.ts';
 import { linkKeyOf, statementsOf, type LinkKey } from './link-key.ts';
-import { linkError, reachKeeper, STALLED_MS, syncUntil, type NamedKeepersPort } from './named-keepers.ts';
+import { linkError, reachKeeper, type NamedKeepersPort } from './named-keepers.ts';
 import { readMailbox } from './read-mailbox.ts';
 
 export interface PersonalLinksPort extends NamedKeepersPort, Pick<GroupShellPort, 'our' | 'sign' | 'erase'> {

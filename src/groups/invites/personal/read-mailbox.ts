@@ -8,7 +8,8 @@ import { nameOf } from '../../../network/peers/wire/topic-names.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { after } from '../../api/after.ts';
 import { isMailboxItem, TOOK, type MailboxItem } from '../../../keepers/wire.ts';
-import { linkError, STALLED_MS, type NamedKeepersPort } from './named-keepers.ts';
+import { STALLED_MS } from '../../api/sync-until.ts';
+import { linkError, type NamedKeepersPort } from './named-keepers.ts';
 
 /** The most boxes that are read at one keeper: as many as a mailbox holds. */
 const MAX_BOXES = 1_024;
