@@ -38,7 +38,31 @@ export function chooseAudience(
   // Nobody awaits it, and its rejection would end the process.
   if (given instanceof Promise) given.catch(() => undefined);
   const rule = `of \`${mark}\` to return { to?, hops? }, with at most ${MAX_READERS} of { label } or { person } in \`to\`, and 1 to 15 hops`;
-  throw new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', rule, value: kindOf(given) });
+  const [value, fault] = faultIn(given);
+  const message = `Expected \`audience\` ${rule}, but ${fault}.`;
+  throw new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', rule, message, value });
+}
+
+/**
+ * @param given a result that `parseAudience` refuses
+ * @returns the offending part, and a clause that describes it without its value, which may stem from a payload
+ */
+function faultIn(given: unknown): readonly [part: string, clause: string] {
+  if (kindOf(given) !== 'an object') return [kindOf(given), `it returned ${kindOf(given)}`];
+  const { to, hops, ...rest } = given as Readonly<Record<string, unknown>>;
+  const [unknown] = Object.keys(rest);
+  if (unknown === 'person' || unknown === 'label') return [unknown, `\`${unknown}\` stands outside \`to\``];
+  if (unknown !== undefined) return ['an unknown field', 'the result has another field'];
+  if (hops !== undefined && !isHops(hops)) return ['hops', '`hops` is not such a number'];
+  if (!Array.isArray(to)) return ['to', `\`to\` is ${kindOf(to)}, and no array`];
+  const at = to.findIndex((reader) => parseReader(reader) === undefined);
+  if (at < 0) return ['to', `\`to\` has ${to.length} entries`];
+  const reader: unknown = to[at];
+  if (kindOf(reader) !== 'an object') return [`to[${at}]`, `\`to[${at}]\` is ${kindOf(reader)}`];
+  const fields = Object.keys(reader as object).join();
+  if (fields === 'person') return [`to[${at}].person`, `\`to[${at}].person\` is no id of 64 lower-case hex digits`];
+  if (fields === 'label') return [`to[${at}].label`, `\`to[${at}].label\` is no text of 1 to 64 bytes`];
+  return [`to[${at}]`, `\`to[${at}]\` has other fields`];
 }
 
 /**
