@@ -5,8 +5,10 @@ export function agentFailed(name: string, handler: string, error: unknown): Hear
   return threw(`${name}.${handler}`, error);
 }
 
+/** The text says no "agent", since `node.pals` and wrapped handlers throw it too. */
 export function notRunning(name: string): HearsayError {
-  return new HearsayError('HEARSAY_CLOSED', { field: name, message: `The agent \`${name}\` was stopped.` });
+  const message = `\`${name}\` has stopped: it or its node was closed, or a failure has interrupted it.`;
+  return new HearsayError('HEARSAY_CLOSED', { field: name, message });
 }
 
 export function overloaded(field: string, message: string, value: number): HearsayError {
