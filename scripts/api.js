@@ -9,32 +9,25 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const PAGE = join(ROOT, 'docs/api.md');
 const ENTRY_POINTS = ['src/index.ts', 'src/integrations/share/index.ts'].map((path) => join(ROOT, path));
 
-/** The exported types on the page, under their headings. */
+/** The exported types on the page, under their headings. Those of the core come first. */
 const SECTIONS = {
-  'Nodes and friends': ['HearsayNode', 'PalsHandle', 'Friend', 'SeenHandle', 'SeenEntry', 'Me', 'Logger'],
-  'Running apps': [
-    'GossipApp',
-    'App',
-    'ObjectApp',
-    'GossipStatus',
-    'AppStatus',
-    'AgentEvent',
-    'Explanation',
-    'PeerExplanation',
-  ],
-  'Handlers and agents': ['Sender', 'EventPort', 'Agent', 'Bowl', 'Marks'],
-  'Items and replies': ['ItemsApp', 'Item', 'Reply', 'ItemAudience'],
-  Stores: ['StateHistory', 'StateAccess', 'Migration'],
-  'Tabs and pages': ['TabNode', 'TabApp', 'TabGossipApp', 'SharedPage'],
-  'Groups and topics': ['Group', 'Message', 'Person', 'GroupEvent', 'Topic'],
+  'Nodes and friends': ['HearsayNode', 'PalsHandle', 'Friend', 'SeenHandle', 'SeenEntry', 'Logger'],
+  'Running apps': ['GossipApp', 'App', 'GossipStatus', 'AgentEvent', 'Explanation', 'PeerExplanation'],
+  'Handlers and agents': ['Sender', 'EventPort', 'ItemAudience', 'Agent', 'Bowl', 'Marks'],
+  Topics: ['Topic'],
   Errors: ['HearsayError'],
+  'Items and replies (beta)': ['ItemsApp', 'Item', 'Reply'],
+  'Stores and classes (beta)': ['ObjectApp', 'AppStatus', 'StateHistory', 'StateAccess', 'Migration'],
+  'Devices and backups (beta)': ['Me'],
+  'Groups (beta)': ['Group', 'Message', 'Person', 'GroupEvent'],
+  'Tabs and pages (beta)': ['TabNode', 'TabApp', 'TabGossipApp', 'SharedPage'],
 };
 const NAMES = Object.values(SECTIONS).flat();
 const INTRO = `# API reference
 
 <!-- Generated from the docstrings in src. Edit those, and run: npm run api -->
 
-This page has the methods and fields of the objects that the manual uses. The options of \`createNode\` are in [Nodes](reference/node.md), and those of \`withGossip\` in [Gossip](reference/gossip.md). For every other export, use your editor's "Go to Definition", or [the site](README.md#the-api-reference).`;
+This page has the methods and fields of the objects that the manual uses. The options of \`createNode\` are in [Nodes](reference/node.md), and those of \`withGossip\` in [Gossip](reference/gossip.md). For every other export, use your editor's "Go to Definition", or [the site](README.md#the-api-reference). Types and members that are marked **Beta** belong to [an extension](../README.md#core-and-extensions).`;
 const TAGS = { returns: 'Returns', throws: 'Throws', defaultValue: 'Default:', deprecated: '**Deprecated.**' };
 
 const { config } = ts.readConfigFile(join(ROOT, 'tsconfig.json'), ts.sys.readFile);
@@ -53,7 +46,8 @@ function symbolOf(name) {
 }
 
 const linkTo = (name) => `[\`${name}\`](#${name.toLowerCase()})`;
-const isInternal = (node) => ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
+const hasTag = (node, name) => ts.getJSDocTags(node).some(({ tagName }) => tagName.text === name);
+const isInternal = (node) => hasTag(node, 'internal');
 const isPublic = (node) => !node.getSourceFile().isDeclarationFile && !isInternal(node);
 
 /** Joins the lines of each paragraph and each item of a list, and turns `{@link}` into Markdown. */
@@ -98,7 +92,8 @@ function nestedFieldsOf(node) {
 /** @returns the paragraphs of a declaration's docstring */
 function docstringOf(node, moreItems = []) {
   const { comment, tags = [] } = node.jsDoc?.at(-1) ?? {};
-  return [markdownOf(comment), [...moreItems, ...tags.flatMap(tagOf)].join('\n')].filter((text) => text !== '');
+  const beta = hasTag(node, 'beta') ? '**Beta.** ' : '';
+  return [beta + markdownOf(comment), [...moreItems, ...tags.flatMap(tagOf)].join('\n')].filter((text) => text !== '');
 }
 
 /** A member of a class, as an interface would declare it: without modifiers, a body or an initial value. */
@@ -146,12 +141,15 @@ function sectionOf(name) {
     const names = membersAt(home).map((member) => `\`${member.name}\``);
     return `As in ${linkTo(home)}: ${names.join(', ')}.`;
   });
-  const own = membersAt(name).flatMap((member) => [
-    `#### ${name}.${member.name}`,
-    ...member.declarations
-      .filter(isPublic)
-      .flatMap((one) => [signatureOf(one, member), ...docstringOf(one, nestedFieldsOf(one))]),
-  ]);
+  const isBeta = (member) => member.declarations.every((one) => hasTag(one, 'beta'));
+  const own = membersAt(name)
+    .toSorted((a, b) => isBeta(a) - isBeta(b))
+    .flatMap((member) => [
+      `#### ${name}.${member.name}`,
+      ...member.declarations
+        .filter(isPublic)
+        .flatMap((one) => [signatureOf(one, member), ...docstringOf(one, nestedFieldsOf(one))]),
+    ]);
   return [`### \`${name}\``, ...symbol.declarations.flatMap((one) => docstringOf(one)), ...inherited, ...own];
 }
 

@@ -70,9 +70,9 @@ export interface Rumor<Mark_ extends string = string, Data = unknown> {
   readonly by?: PeerId;
   /** The person who owns the device that signed the message. Set only on rumors of the app's `received$` stream. */
   readonly person?: PeerId;
-  /** Set on an item and on a reply. */
+  /** Set on an item and on a reply. @beta */
   readonly address?: string;
-  /** Set on a reply: the address of the item that it concerns. */
+  /** Set on a reply: the address of the item that it concerns. @beta */
   readonly item?: string;
 }
 
@@ -134,7 +134,7 @@ export interface AgentEvent {
   readonly value?: unknown;
 }
 
-/** A call of a shared method that threw. It stays in the log, and may succeed once an earlier call arrives. */
+/** A call of a shared method that threw. It stays in the log, and may succeed once an earlier call arrives. @beta */
 export interface FailedCall {
   /** As in `published$` and `received$`. */
   readonly id: RumorId;

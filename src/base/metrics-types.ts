@@ -43,11 +43,11 @@ export interface NodeMetrics {
    * of the group.
    */
   readonly apps: readonly AppMetrics[];
-  /** Present with the option `outbox`. */
+  /** Present with the option `outbox`. @beta */
   readonly outbox?: OutboxMetrics;
 }
 
-/** The state of this device's outbox. */
+/** The state of this device's outbox. @beta */
 export interface OutboxMetrics {
   /** Each of `keepers`. `connecting` lasts until the first dial has an outcome. `outdated` serves no outboxes. */
   readonly keepers: readonly {

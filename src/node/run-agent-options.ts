@@ -3,7 +3,7 @@ import { expect, HearsayError } from '../base/errors.ts';
 import type { Group } from '../groups/group-types.ts';
 import type { StatusSource } from './status/status-stream.ts';
 
-/** The options of `node.run`. Any other is refused. */
+/** The options of `node.run`. Any other is refused. @beta */
 export interface RunOptions {
   /**
    * Runs an app from `withGossip` among the members of this group, and nobody else. `hops`, `hear` and `tell` do not
@@ -12,7 +12,10 @@ export interface RunOptions {
   readonly in?: Pick<Group, 'name' | 'leave' | 'people'>;
 }
 
-/** The additional properties of an app that runs in a group. All but the status are the same for its other apps. */
+/**
+ * The additional properties of an app that runs in a group. All but the status are the same for its other apps.
+ * @beta
+ */
 export interface InGroup extends StatusSource {
   /**
    * `false` while this device knows of messages that it is missing, so the app's state may differ from that of other

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { parsePage, readPages, type Page } from '../support/markdown.ts';
+import { opensAsBeta } from '../support/parts.ts';
 import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();
@@ -131,11 +132,18 @@ describe('links', () => {
     expect(brokenLinks(parsePage('code', naming.map((target) => `[](${target})`).join('\n')))).toEqual([]);
   });
 
-  test.each(['docs/README.md', 'llms.txt'])('%s lists the chapters of the manual in their order', (path) => {
-    const chapters = readdirSync(join(ROOT, 'docs/manual')).map((name) => `docs/manual/${name}`);
-    const linked = links.filter(({ from }) => from === path).map(({ to }) => to);
-    expect(linked.join()).toContain(chapters.sort().join());
-  });
+  test.each(['docs/README.md', 'llms.txt'])(
+    "%s lists the core's chapters in their order, and then the others",
+    (path) => {
+      const chapters = pages.filter((page) => page.path.startsWith('docs/manual/'));
+      const pathsOf = (isBeta: boolean): string[] =>
+        chapters.flatMap((page) => (opensAsBeta(page) === isBeta ? page.path : [])).sort();
+      const linked = links.filter(({ from }) => from === path).map(({ to }) => to);
+      const [, later = ''] = linked.join().split(pathsOf(false).join());
+      expect(pathsOf(true)).not.toEqual([]);
+      expect(later.split(',')).toEqual(expect.arrayContaining(pathsOf(true)));
+    },
+  );
 
   test('published documents link only to published files', () => {
     const { files } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { files: readonly string[] };

@@ -1,6 +1,6 @@
 /** Lists the exports of the package's entry points with their members, through the TypeScript compiler. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import ts from 'typescript';
 import { ROOT } from './sources.ts';
 
@@ -9,6 +9,10 @@ export interface Member {
   readonly isInherited: boolean;
   /** Whether it has a docstring, or the nearest docstring above it names it, as for a pair of counters. */
   readonly isDescribed: boolean;
+  /** Whether all its declarations have the tag `@beta`. */
+  readonly isBeta: boolean;
+  /** Whether it has the tag `@deprecated`. */
+  readonly isDeprecated: boolean;
   /** The names and the string literals inside its declaration: nested options, fields and values. */
   readonly words: readonly string[];
   /** Its values, if its type is a union of string literals. */
@@ -18,7 +22,11 @@ export interface Member {
 export interface PublicExport {
   readonly name: string;
   readonly entry: string;
+  /** The file that declares it, from the root. */
+  readonly path: string;
   readonly hasDocstring: boolean;
+  /** Whether all its public declarations with a docstring have the tag `@beta`. */
+  readonly isBeta: boolean;
   /** For a function, these are the members of its inline parameter and return types. */
   readonly members: ReadonlyMap<string, Member>;
   /** The string literals that the type itself can be. */
@@ -59,6 +67,8 @@ export function publicExports(): PublicExport[] {
   const reader = new TypeReader(checker, new Set([...found.keys()].flatMap(({ declarations = [] }) => declarations)));
   return [...found].map(([symbol, names]) => ({
     ...names,
+    path: relative(ROOT, symbol.declarations![0]!.getSourceFile().fileName).replaceAll(sep, '/'),
+    isBeta: isTagged([symbol], 'beta'),
     hasDocstring:
       symbol.getDocumentationComment(checker).length > 0 ||
       symbol.getJsDocTags(checker).some(({ name }) => name === 'deprecated'),
@@ -96,6 +106,8 @@ class TypeReader {
       members.set(name, {
         isInherited: own.length === 0,
         isDescribed: same.some(({ declarations = [] }) => declarations.some((one) => isDescribed(name, one))),
+        isBeta: isTagged(same, 'beta'),
+        isDeprecated: isTagged(same, 'deprecated'),
         words: own.flatMap((member) => member.declarations ?? []).flatMap((one) => this.#wordsIn(one)),
         values: values.every((each) => each.length > 0) ? values.flat() : undefined,
       });
@@ -157,8 +169,20 @@ function isPublic({ name, declarations = [] }: ts.Symbol): boolean {
   return !/^(#|__[#@])/.test(name) && !declarations.some(isInternal);
 }
 
+function hasTag(node: ts.Node, name: string): boolean {
+  return ts.getJSDocTags(node).some(({ tagName }) => tagName.text === name);
+}
+
 function isInternal(node: ts.Node): boolean {
-  return ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
+  return hasTag(node, 'internal');
+}
+
+/** The implementation of an overloaded function has no docstring, and so does not count. */
+function isTagged(symbols: readonly ts.Symbol[], name: string): boolean {
+  const described = symbols
+    .flatMap(({ declarations = [] }) => declarations)
+    .filter((one) => ts.getJSDocCommentsAndTags(one).length > 0 && !isInternal(one));
+  return described.length > 0 && described.every((one) => hasTag(one, name));
 }
 
 function isDescribed(name: string, member: ts.Node): boolean {

@@ -4,7 +4,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
 import type { Backup } from './backup/backup.ts';
 
-/** One of your devices. */
+/** One of your devices. @beta */
 export interface Device {
   readonly id: PeerId;
   /** Its name among your devices, such as `Chrome on Android`, or in Node the host name. */
@@ -15,7 +15,7 @@ export interface Device {
   readonly online: boolean;
 }
 
-/** A device that has opened your link from {@link Me.link}, and wants to be one of yours. */
+/** A device that has opened your link from {@link Me.link}, and wants to be one of yours. @beta */
 export interface Newcomer {
   /** The name of the device that has your link. */
   readonly name: string;
@@ -26,7 +26,10 @@ export interface Newcomer {
   readonly code: string;
 }
 
-/** A group in which `remove` or `revoke` could not end the access of the device or backup. Tell your user of each. */
+/**
+ * A group in which `remove` or `revoke` could not end the access of the device or backup. Tell your user of each.
+ * @beta
+ */
 export interface StillThere {
   /** The group's local name. */
   readonly group: string;
@@ -62,6 +65,7 @@ export interface StillThere {
 /**
  * The result of {@link Me.remove}: the groups in which the device is still a member. Its properties, which are not
  * enumerable, say what the call could not check, or has left to the user.
+ * @beta
  */
 export interface DeviceRemoval extends ReadonlyArray<StillThere> {
   /**
@@ -90,7 +94,7 @@ export interface RemovalReport extends Pick<DeviceRemoval, 'unread' | 'mayBeInNe
   readonly backups?: DeviceRemoval['backups'];
 }
 
-/** A backup that is still valid: restoring it creates a new device that belongs to you. */
+/** A backup that is still valid: restoring it creates a new device that belongs to you. @beta */
 export interface SavedBackup {
   readonly id: string;
   /** The name of the device that made the backup, if this device knows it. */
@@ -99,7 +103,7 @@ export interface SavedBackup {
   readonly atMs: number | undefined;
 }
 
-/** Describes a restored backup, whose contents may be out of date. */
+/** Describes a restored backup, whose contents may be out of date. @beta */
 export interface Restored {
   /** When the backup was made, in ms since 1970. `undefined` if an early release made it without a date. */
   readonly atMs: number | undefined;
@@ -112,6 +116,7 @@ export interface Restored {
  * @example
  * const link = await laptop.me.link({ confirm: ({ name, code }) => ask(`Is "${name}" yours, and shows ${code}?`) });
  * const phone = await createNode({ dir, link, showCode: (code) => show(code) });
+ * @beta
  */
 export interface Me {
   /** Your devices, with this one first. */

@@ -4,7 +4,10 @@
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
 
-/** A file in a message, a document or a schema. `group.attach` makes it, and `group.file` turns it into the content. */
+/**
+ * A file in a message, a document or a schema. `group.attach` makes it, and `group.file` turns it into the content.
+ * @beta
+ */
 export interface Attachment {
   /** The content address: the hash of the hashes of the file's chunks, and its size. */
   readonly file: string;

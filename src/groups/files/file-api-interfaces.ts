@@ -5,7 +5,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Attachment } from './attachment.ts';
 import type { ChunkRange } from './chunk-layout.ts';
 
-/** The progress of a file's download. */
+/** The progress of a file's download. @beta */
 export interface FileProgress {
   /** The bytes that are on this device. Until the file is whole, it can be up to 256 KiB too low. */
   readonly loadedBytes: number;
@@ -21,7 +21,7 @@ export interface FileProgress {
   readonly isUnavailable?: true;
 }
 
-/** The options of the calls that read a {@link GroupFile}. */
+/** The options of the calls that read a {@link GroupFile}. @beta */
 export interface LoadOptions {
   /**
    * Aborting this signal rejects the call with the signal's reason. The file's download stops too, unless another call,
@@ -30,7 +30,7 @@ export interface LoadOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A file of a group. Its name and media type are sanitised, so they are safe to use whoever wrote them. */
+/** A file of a group. Its name and media type are sanitised, so they are safe to use whoever wrote them. @beta */
 export interface GroupFile extends Attachment {
   /**
    * Emits the latest `FileProgress`, and each change. It completes when the whole file is here, or loading ends. It

@@ -15,7 +15,7 @@ import { MAX_HOPS } from '../../wrapper/config.ts';
 import type { Libp2pWithGossipsub } from './libp2p-types.ts';
 import { messagesOf } from './gossipsub-subscriptions.ts';
 
-/** Options of {@link bridgeGossipsub}. */
+/** Options of {@link bridgeGossipsub}. @beta */
 export interface GossipsubBridgeOptions {
   /** The name of the gossipsub topic. @defaultValue the name of the hearsay topic */
   readonly name?: string;
@@ -39,6 +39,7 @@ const MAX_MESSAGE_BYTES = 1_000_000;
  * validator does not accept does not cross. Works until you leave the topic or close the bridge.
  * @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join`, or the libp2p node has not started
  * @example bridgeGossipsub(await node.join({ name: 'news' }), libp2p);
+ * @beta
  */
 export function bridgeGossipsub(
   topic: Topic,

@@ -31,6 +31,7 @@ const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
  * @example
  * const listen = `libp2p://${libp2p.peerId}`;
  * const node = await createNode({ dir: './ann', transports: [libp2pTransport(libp2p)], listen });
+ * @beta
  */
 export function libp2pTransport(libp2p: Libp2pNode): Transport {
   // Without `Promise.withResolvers`, libp2p starts, and then every connection fails silently.

@@ -1,7 +1,7 @@
 /** Structural types for the parts of libp2p 3 and gossipsub that hearsay calls, so that it imports neither. */
 import type { Multiaddr } from '@multiformats/multiaddr';
 
-/** The methods of a libp2p node that the transport calls. */
+/** The methods of a libp2p node that the transport calls. @beta */
 export interface Libp2pNode {
   /** Its `toString()` is part of the node's address. */
   readonly peerId: { toString(): string };
@@ -25,10 +25,10 @@ export interface Libp2pNode {
   dial(address: Multiaddr, options: { readonly signal: AbortSignal }): Promise<Libp2pConnection>;
 }
 
-/** The libp2p events after which a node's addresses may have changed. */
+/** The libp2p events after which a node's addresses may have changed. @beta */
 export type Libp2pMove = 'self:peer:update' | 'transport:listening' | 'transport:close';
 
-/** The part of a libp2p connection that the transport uses. */
+/** The part of a libp2p connection that the transport uses. @beta */
 export interface Libp2pConnection {
   /** hearsay finds the peer's host in its `toString()`, for the limits of an address range. */
   readonly remoteAddr: { toString(): string };
@@ -36,13 +36,13 @@ export interface Libp2pConnection {
   newStream(protocol: string, options: Libp2pStreamOptions & { readonly signal: AbortSignal }): Promise<Libp2pStream>;
 }
 
-/** The options that the transport gives libp2p for its streams. */
+/** The options that the transport gives libp2p for its streams. @beta */
 export interface Libp2pStreamOptions {
   /** Allows streams through relays that limit time or bytes. */
   readonly runOnLimitedConnection: boolean;
 }
 
-/** The part of a libp2p stream that the transport uses. */
+/** The part of a libp2p stream that the transport uses. @beta */
 export interface Libp2pStream {
   /** Tells whether the stream is open. */
   readonly status: string;
@@ -55,7 +55,7 @@ export interface Libp2pStream {
   addEventListener(type: 'close', listener: () => void): void;
 }
 
-/** A libp2p node with gossipsub, such as that of `@libp2p/gossipsub`. */
+/** A libp2p node with gossipsub, such as that of `@libp2p/gossipsub`. @beta */
 export interface Libp2pWithGossipsub {
   /** Names the author of a message for the topic's validator. */
   readonly peerId: { toString(): string };
@@ -67,7 +67,7 @@ export interface Libp2pWithGossipsub {
   removeEventListener?(type: 'start', listener: () => void): void;
 }
 
-/** The part of a gossipsub service that a bridge uses. */
+/** The part of a gossipsub service that a bridge uses. @beta */
 export interface Gossipsub {
   /** Decides the form in which the validator gets a message. */
   readonly globalSignaturePolicy: string;
@@ -87,7 +87,7 @@ export interface Gossipsub {
   removeEventListener(type: 'message', listener: (event: GossipsubEvent) => void): void;
 }
 
-/** The event in which gossipsub delivers a message. */
+/** The event in which gossipsub delivers a message. @beta */
 export interface GossipsubEvent {
   /** The message, with its topic. */
   readonly detail: { readonly topic: string; readonly data: Uint8Array };

@@ -11,7 +11,7 @@ import type { PlainWebSocket } from '../../transport/ws/plain-web-socket.ts';
 import { MAX_SEALED_BYTES } from './circuit-packets.ts';
 import { PacketReader, type Packet } from './packet-reader.ts';
 
-/** A broker that needs a login. */
+/** A broker that needs a login. @beta */
 export interface MqttBroker {
   /** Its WebSocket URL, such as `wss://broker.example:8884/mqtt`. */
   readonly url: string;

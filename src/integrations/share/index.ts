@@ -11,6 +11,7 @@ export type { SharedPage, ShareOptions } from './share-types.ts';
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  * @category Basics
  * @example share({ name: 'board', relay: 'wss://relay.example', store: useBoard, state: zustandState(['cards']) });
+ * @beta
  */
 export function share<Store extends object = object, State = unknown>(options: ShareOptions<Store, State>): SharedPage {
   const untyped = options as unknown as ShareOptions;

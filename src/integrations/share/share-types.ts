@@ -6,7 +6,7 @@ import type { StateHistory } from '../../wrapper/layer/state-history.ts';
 import type { StateRules } from '../../wrapper/state/shared-store.ts';
 import type { Texts } from './texts.ts';
 
-/** The options of `share`. It needs either `keys` or `state`. */
+/** The options of `share`. It needs either `keys` or `state`. @beta */
 export interface ShareOptions<Store = object, State = unknown> extends Partial<StateRules<Store, State>> {
   /** Names the node's `dir`, the app and its first group. */
   readonly name: string;
@@ -36,7 +36,7 @@ export interface ShareOptions<Store = object, State = unknown> extends Partial<S
   readonly node?: Omit<NodeOptions, 'dir' | 'name' | 'keepers'> | undefined;
 }
 
-/** A page under `share`. */
+/** A page under `share`. @beta */
 export interface SharedPage {
   /**
    * The app in the current group. It stays the same object when the user switches to another. Its `close()` also

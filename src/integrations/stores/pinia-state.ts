@@ -16,6 +16,7 @@ interface PiniaStore<State> {
  * An object with an `id` is updated in place.
  * @param ready resolves once an asynchronous plugin has loaded the store
  * @example withGossip(useCart(), { state: piniaState({ items: [] }), existing: 'share' });
+ * @beta
  */
 export function piniaState<State>(
   fields: NoInfer<Exclude<Fields<State>, readonly unknown[]>>,

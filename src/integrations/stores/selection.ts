@@ -9,6 +9,7 @@ type FieldOf<State> = unknown extends State ? string : (keyof State & string) | 
  * The shared fields of a store: a list of names, whose initial values come from the store, or an object with the
  * initial value of each name. `'todos.items'` names a nested field. A name that the store lacks throws
  * `HEARSAY_BAD_CONFIG`, unless its value is given as `undefined`.
+ * @beta
  */
 export type Fields<State = unknown> = readonly FieldOf<State>[] | { readonly [Name in FieldOf<State>]?: unknown };
 

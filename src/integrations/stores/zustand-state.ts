@@ -19,6 +19,7 @@ interface ZustandStore<State> {
  * leaves the shared fields as they are. If the hydration fails, a first start fails with `HEARSAY_BAD_DATA`, and later
  * ones go on from the log. Before Zustand 4.5, `fields` must give values.
  * @example withGossip(useBoard, { state: zustandState(['columns']), existing: 'share' });
+ * @beta
  */
 export function zustandState<State>(fields: NoInfer<Fields<State>>): (store: ZustandStore<State>) => StateAccess<Data> {
   const selection = new Selection(fields);

@@ -22,6 +22,7 @@ const opened = new WeakMap<AnyGroup, Map<string, Y.Doc>>();
  * `HEARSAY_BAD_CONFIG` if `group` is no group.
  * @param name for more than one document in a group
  * @example const list = openDoc(trip).getArray<string>('shopping');
+ * @beta
  */
 export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
   if ((group as unknown) instanceof Promise)
@@ -51,6 +52,7 @@ export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
  * provider or group was closed, and with `HEARSAY_BAD_CONFIG` if no group has ever shared the document.
  * @example list.push(['milk']); await whenSaved(doc);
  * @throws HearsayError if it cannot be saved, or if no group shares the document
+ * @beta
  */
 export async function whenSaved(doc: Y.Doc): Promise<void> {
   expectObject('doc', doc);

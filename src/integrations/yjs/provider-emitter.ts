@@ -1,7 +1,7 @@
 /** The event emitter of the Yjs provider, compatible with y-webrtc and y-websocket. */
 import { expectFunction, expectText } from '../../base/argument-checks.ts';
 
-/** The events of the usual Yjs providers, with the arguments that y-webrtc and y-websocket give them. */
+/** The events of the usual Yjs providers, with the arguments that y-webrtc and y-websocket give them. @beta */
 export interface ProviderEvents {
   readonly status: { readonly status: 'connected' | 'disconnected'; readonly connected: boolean };
   readonly sync: boolean;

@@ -13,6 +13,7 @@ const byDir = /* @__PURE__ */ new Map<string, RovingNode>();
  * second call returns the same handle, and its options count from the node's next start.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  * @example const app = tabNode({ dir: 'board' }).run('board', withGossip(store, { state }));
+ * @beta
  */
 export function tabNode(options: NodeOptions & { readonly dir: string }): TabNode {
   expectObject('options', options);

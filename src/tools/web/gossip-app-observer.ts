@@ -17,6 +17,7 @@ import { textOf } from './text-of.ts';
 /**
  * The members of a running `withGossip` app that the web page needs in order to show it. The type fits any such app,
  * whichever message types (marks) it declares.
+ * @beta
  */
 export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$'> & {
   /** Returns the `Explanation` of a message, or `undefined`. */

@@ -17,7 +17,7 @@ import { argumentsIn, argumentsText, type CallData, type SharedMethod } from './
 /** A digest reads the whole state, so a replay compares only those of its last calls. */
 const DIGESTS_PER_REPLAY = 16;
 
-/** The options of `withGossip` that say how an object under `inPlace` is rebuilt and checked. */
+/** The options of `withGossip` that say how an object under `inPlace` is rebuilt and checked. @beta */
 export interface InPlaceRules<By extends boolean = boolean, State = unknown> {
   /** Returns the object to its state before any call. It runs at each start, and before each replay. */
   readonly reset: () => unknown;

@@ -1,7 +1,7 @@
 /** The public interface by which a shared store takes changes back. */
 import type { PeerId } from '../../base/ids.ts';
 
-/** A change in the log of a store. */
+/** A change in the log of a store. @beta */
 export interface PastChange {
   readonly id: string;
   /** The device among friends, the person in a group, and nobody under `pass`. */
@@ -23,7 +23,7 @@ export interface PastChange {
   readonly gone: readonly GoneValue[];
 }
 
-/** A record or a string that a {@link PastChange} removed or overwrote. */
+/** A record or a string that a {@link PastChange} removed or overwrote. @beta */
 export interface GoneValue {
   /** Names this value for `revert`. */
   readonly address: string;
@@ -45,7 +45,7 @@ export interface GoneValue {
   readonly count: number;
 }
 
-/** Selects a {@link GoneValue} for {@link StateHistory.revert}. */
+/** Selects a {@link GoneValue} for {@link StateHistory.revert}. @beta */
 export interface GoneTarget {
   /** Its change, or several that overwrote it in turn. */
   readonly id: string | readonly string[];
@@ -53,7 +53,7 @@ export interface GoneTarget {
   readonly address: string;
 }
 
-/** The item of a {@link PastChange}. */
+/** The item of a {@link PastChange}. @beta */
 export interface ChangedItem {
   /** Its field `id` as a string, or else its `address`. */
   readonly id: string;
@@ -69,7 +69,7 @@ export interface ChangedItem {
   readonly title?: string;
 }
 
-/** Selects a page of {@link StateHistory.history}. */
+/** Selects a page of {@link StateHistory.history}. @beta */
 export interface HistoryOptions {
   /** The id of the change before which the page ends. @defaultValue the end of the log */
   readonly before?: string | undefined;
@@ -77,7 +77,7 @@ export interface HistoryOptions {
   readonly limit?: number | undefined;
 }
 
-/** Undo, redo and history of a running store. */
+/** Undo, redo and history of a running store. @beta */
 export interface StateHistory {
   /**
    * Takes back this session's newest step, and keeps what friends did since.

@@ -15,6 +15,7 @@ type AuthorIf<By> = By extends true ? [by: PeerId] : [];
 /**
  * For each method of `T` whose calls are replicated, the schema of its one argument. `By` is the value of the option
  * `by`: if it is true, a method may take the call's author as a second argument.
+ * @beta
  */
 export type Methods<T, By extends boolean = false> = {
   readonly [K in keyof T as Exclude<K, Inherited>]?: T[K] extends (data: infer Data, ...rest: AuthorIf<By>) => unknown
@@ -25,6 +26,7 @@ export type Methods<T, By extends boolean = false> = {
 /**
  * `app.call`: each function resolves with the method's local result, once the call is on disk. The caller names the
  * result's type, as in `app.call.add<number>(item)`, so that code which expects `Promise<void>` compiles.
+ * @beta
  */
 export type Calls<M> = {
   readonly [K in keyof M]: <Result = void>(...data: Argument<InputOf<M[K]>>) => Promise<Result>;
@@ -33,6 +35,7 @@ export type Calls<M> = {
 /**
  * Saves and loads the object's state, so that a node can start from a snapshot instead of replaying all calls. A
  * snapshot never leaves the node.
+ * @beta
  */
 export interface SnapshotOptions<State = unknown> {
   /** Returns, as plain data, all of the object's state that its replicated methods read or change. */
@@ -52,6 +55,7 @@ export interface SnapshotOptions<State = unknown> {
 /**
  * The options of `withGossip` that say how it applies replicated method calls to a plain object, and how it rebuilds
  * that object's state.
+ * @beta
  */
 export interface ObjectRules<By extends boolean = boolean, State = unknown> {
   /**

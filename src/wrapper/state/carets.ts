@@ -94,6 +94,7 @@ export function jumpIn(text: string): number | undefined {
  * inserted right at it, and the end of the user's last edit stays behind that edit.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  * @example shiftedIndex('a cat', 'a big cat', 4); // 8
+ * @beta
  */
 export function shiftedIndex(before: string, after: string, index: number): number {
   for (const [field, text] of Object.entries({ before, after }))

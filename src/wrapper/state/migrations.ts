@@ -8,7 +8,7 @@ import { checkSchemas, StateSchemas } from './state-schemas.ts';
 import { valueOf, type TreeNode } from './tree-node.ts';
 import type { Tree } from './tree.ts';
 
-/** The step from one version of an app's data to the next. */
+/** The step from one version of an app's data to the next. @beta */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- An app need not keep the types of its earlier forms.
 export interface Migration<New = unknown, Old = any> {
   /**
@@ -23,7 +23,7 @@ export interface Migration<New = unknown, Old = any> {
   readonly schemas?: Readonly<Record<string, Schema>>;
 }
 
-/** All steps, oldest first. The last one returns the store's data, unless the list's type has no last element. */
+/** All steps, oldest first. The last one returns the store's data, unless the list's type has no last element. @beta */
 export type Migrations<State = unknown> =
   readonly [...Migration[], Migration<State>] | (readonly Migration[] & Partial<Record<0, never>>);
 

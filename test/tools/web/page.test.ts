@@ -661,10 +661,9 @@ const inBrowser = (): void => {
     expect((await relations()).filter((relation) => relation !== 'leeche')).toEqual([]);
   });
 
-  test('what docs/guides/debugging.md says shows an app, and a page for friends', async () => {
-    const guide = readFileSync(new URL('../../../docs/guides/debugging.md', import.meta.url), 'utf8');
-    const section = guide.slice(guide.indexOf('## The built-in web UI'));
-    const recipes = [...section.matchAll(/^```js\n(.*?)^```$/gms)].map(([, code = '']) => code);
+  test('what docs/guides/web-ui.md says shows an app, and a page for friends', async () => {
+    const guide = readFileSync(new URL('../../../docs/guides/web-ui.md', import.meta.url), 'utf8');
+    const recipes = [...guide.matchAll(/^```js\n(.*?)^```$/gms)].map(([, code = '']) => code);
     recipes.push(`
 import { createNode, wsTransport } from 'hearsay';
 import { friendPage, showPage } from 'hearsay/web';

@@ -4,7 +4,7 @@
  */
 import type { StoredFile } from './file-eviction.ts';
 
-/** Content to attach. A string is the path of a file, in Node. Streams can be those of the web or of Node. */
+/** Content to attach. A string is the path of a file, in Node. Streams can be those of the web or of Node. @beta */
 export type FileSource =
   Blob | Uint8Array | ArrayBuffer | ReadableStream<Uint8Array> | AsyncIterable<Uint8Array> | string;
 

@@ -1,4 +1,4 @@
-/** The sizes of a keeper that stores for anybody, for the option `storeForAnybody` of `createNode`. */
+/** The sizes of a keeper that stores for anybody, for the option `storeForAnybody` of `createNode`. @beta */
 export interface OpenKeeperOptions {
   /** The size of all stores and sealed boxes together, from 1,000,000 bytes. */
   readonly maxBytes: number;

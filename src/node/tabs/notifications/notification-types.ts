@@ -6,10 +6,14 @@ import type { Observable } from 'rxjs';
  * - `denied`: the user has blocked the site's notifications.
  * - `unavailable`: the node, the relay or the browser's push service cannot. `enable` says why.
  * - `pending`: enabled, and the relay has yet to confirm it.
+ * @beta
  */
 export type NotificationState = 'unsupported' | 'denied' | 'unavailable' | 'off' | 'pending' | 'on';
 
-/** Web Push for this browser profile. It needs `outbox`, a service worker, and `--push` at the first of `keepers`. */
+/**
+ * Web Push for this browser profile. It needs `outbox`, a service worker, and `--push` at the first of `keepers`.
+ * @beta
+ */
 export interface TabNotifications {
   /** It is known before the node opens, as of the last visit. */
   readonly state: NotificationState;

@@ -4,7 +4,7 @@ import type { Observable } from 'rxjs';
 import type { AgentEvent } from '../../../base/agent.ts';
 import { liveOf } from '../../../node/received-backlog.ts';
 
-/** The source of a person's messages: an app under `withGossip`, or a group. */
+/** The source of a person's messages: an app under `withGossip`, or a group. @beta */
 export type MessageSource =
   | {
       readonly published$: Observable<ObservedMessage>;
@@ -20,7 +20,7 @@ export type MessageSource =
       }>;
     };
 
-/** The fields of a rumor that the simulation reads. */
+/** The fields of a rumor that the simulation reads. @beta */
 export interface ObservedMessage {
   readonly id: string;
   readonly data: unknown;
@@ -28,7 +28,7 @@ export interface ObservedMessage {
   readonly hops: number;
 }
 
-/** The arrival of a message at one simulated person. */
+/** The arrival of a message at one simulated person. @beta */
 export interface MessageDelivery {
   /** The index of the simulated person who received the message, from 0. */
   readonly person: number;

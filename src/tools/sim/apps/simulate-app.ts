@@ -1,4 +1,4 @@
-/** `simulateApp`: deterministic simulation of a user's app on many real nodes. See docs/guides/testing.md. */
+/** `simulateApp`: deterministic simulation of a user's app on many real nodes. See docs/guides/simulating.md. */
 import { expectObject } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import { seededRandom, type Random } from '../../../base/random.ts';
@@ -23,6 +23,7 @@ const MAX_PEOPLE = 10_000;
  * await simulation.apps[0]?.poke('write', 'hello');
  * await simulation.pass(60_000);
  * console.log(simulation.heard('hello').length);
+ * @beta
  */
 export async function simulateApp<App extends MessageSource>(
   options: SimulateAppOptions<App>,

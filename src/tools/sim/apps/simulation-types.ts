@@ -3,7 +3,7 @@ import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
 import type { MessageSource, MessageDelivery } from './delivery-log.ts';
 
-/** The options of `simulateApp`. */
+/** The options of `simulateApp`. @beta */
 export interface SimulateAppOptions<App extends MessageSource> {
   /**
    * Starts your app on one person's node, and returns what `node.run`, `node.group` or `node.accept` gave you. Each
@@ -24,7 +24,10 @@ export interface SimulateAppOptions<App extends MessageSource> {
   readonly seed?: number;
 }
 
-/** A running simulation of your app, with one real node for each person. Virtual time passes only when you let it. */
+/**
+ * A running simulation of your app, with one real node for each person. Virtual time passes only when you let it.
+ * @beta
+ */
 export interface Simulation<App extends MessageSource> extends AsyncDisposable {
   /** Each person's app, by the person's index: the value returned by the `run` callback in the simulation's options. */
   readonly apps: readonly App[];

@@ -7,12 +7,12 @@ import { HearsayError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/random.ts';
 import { isColumnName, withoutHeader, type Edge } from './edge-list-header.ts';
 
-/** An undirected graph as adjacency lists: the indexes of each node's friends. */
+/** An undirected graph as adjacency lists: the indexes of each node's friends. @beta */
 export type FriendGraph = readonly (readonly number[])[];
 
-/** The kinds of generated graph. `overlay` has no pals, only the neighbours in a topic's overlay. */
+/** The kinds of generated graph. `overlay` has no pals, only the neighbours in a topic's overlay. @beta */
 export const GRAPH_NAMES = ['small-world', 'holme-kim', 'regular', 'overlay'] as const;
-/** A kind of generated friend graph: see docs/reference/simulation.md#graphname. */
+/** A kind of generated friend graph: see docs/reference/simulation.md#graphname. @beta */
 export type GraphName = (typeof GRAPH_NAMES)[number];
 
 /** Share of the edges of a Watts-Strogatz graph that are rewired to a random node (our choice). */
@@ -130,6 +130,7 @@ const TWO_NAMES =
  * are two people, and `hearsay sim` warns of them. Nodes are numbered in the order of their first appearance. Throws
  * `HEARSAY_BAD_CONFIG` with the line, also past its limits.
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the line, also past 2,000,000 edges or 100,000 characters in a line
+ * @beta
  */
 export function readEdgeList(text: string): FriendGraph {
   return readNamedEdgeList(text).graph;

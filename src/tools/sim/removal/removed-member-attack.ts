@@ -12,6 +12,7 @@ import { garbage, SimulatedKeeper, syncAll, SimulatedMember } from './simulated-
 /**
  * The results of the scenario `removal`, in which a removed group member attacks the group. They count only the
  * messages sent after the removal.
+ * @beta
  */
 export interface RemovalFigures {
   /** Messages that the removed member reads, although their authors knew of the removal. */

@@ -10,6 +10,7 @@ import { cycleMs, grownNetwork, joinThrough, type ScenarioOutcome, type Scenario
 /**
  * The results of the scenario `churn`, in which nodes keep leaving and joining. All but `reliabilityMean` describe the
  * overlay at the end.
+ * @beta
  */
 export interface ChurnFigures {
   /** The number of connected components at the end. `giantComponentShare` is the share of nodes in the largest. */

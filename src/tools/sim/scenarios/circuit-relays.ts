@@ -9,7 +9,7 @@ import { CircuitRelayNetwork } from '../gossip/circuit-relay-network.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
-/** The results of the scenario `doors`. */
+/** The results of the scenario `doors`. @beta */
 export interface DoorsFigures {
   /** The fraction of all pairs of friends that have a direct link, one that does not go through a circuit relay. */
   readonly directShare: number;

@@ -7,7 +7,7 @@ import type { SimulatedNetwork } from '../simulated-network.ts';
 import { TraceHash } from '../trace-hash.ts';
 import { cycleMs, grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
-/** The results of the scenario `crash` for one share of crashed nodes. */
+/** The results of the scenario `crash` for one share of crashed nodes. @beta */
 export interface Crash {
   /** The share of nodes that crashed, from 0 to 1. */
   readonly share: number;
@@ -23,7 +23,7 @@ export interface Crash {
   readonly cyclesToHeal: number | null;
 }
 
-/** The results of the scenario `crash`. */
+/** The results of the scenario `crash`. @beta */
 export interface CrashFigures {
   /** One `Crash` for each entry of `shares`. */
   readonly crashes: readonly Crash[];

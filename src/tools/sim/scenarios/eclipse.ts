@@ -9,7 +9,7 @@ import { giantNodes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { cycleMs, grownNetwork, joinThrough, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
-/** The results of the scenario `eclipse`. */
+/** The results of the scenario `eclipse`. @beta */
 export interface EclipseFigures {
   /** Share of the attacked nodes that are left without an honest neighbour. */
   readonly eclipsedShare: number;

@@ -3,7 +3,7 @@ import { asymmetricArcs, componentSizes } from '../graph-stats.ts';
 import { addHonest } from '../honest-node.ts';
 import { joinThrough, newNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
-/** The figures of `join-storm`: the overlay one minute after the joins. */
+/** The figures of `join-storm`: the overlay one minute after the joins. @beta */
 export interface JoinStormFigures {
   /** The number of connected components, a minute after the storm. */
   readonly components: number;

@@ -14,6 +14,7 @@ import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 /**
  * The results of the scenario `keepers`. Each share is out of all expected deliveries, which are one for each message
  * and each member other than its author.
+ * @beta
  */
 export interface KeepersFigures {
   /**

@@ -11,6 +11,7 @@ import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 /**
  * The results of the scenario `absence`, in which nodes go offline and catch up. The counts are of pairs of a message
  * and a node that should receive it, which is any node within `hops` links of the author.
+ * @beta
  */
 export interface AbsenceFigures {
   /** Messages that nodes missed while they were away, and got later. */

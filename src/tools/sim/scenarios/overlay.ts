@@ -5,7 +5,7 @@
 import { averageShortestPath, clusteringCoefficient, componentSizes, flood, fullDegreeShare } from '../graph-stats.ts';
 import { grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
-/** The results of the scenario `overlay`. */
+/** The results of the scenario `overlay`. @beta */
 export interface OverlayFigures {
   /** The mean distance in hops over all pairs of nodes. Above 10,000 nodes, it is sampled from 1,000 sources. */
   readonly averageShortestPath: number;

@@ -4,7 +4,7 @@ import { componentSizes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { grownNetwork, runCycles, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
-/** The results of the scenario `partition`. */
+/** The results of the scenario `partition`. @beta */
 export interface PartitionFigures {
   /** Whether all nodes are connected five minutes after the partition ends. */
   readonly remerged: boolean;

@@ -23,7 +23,7 @@ import { TraceHash } from '../trace-hash.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf, type Topology } from './gossip-setup.ts';
 
-/** The results of the scenario `pass`. */
+/** The results of the scenario `pass`. @beta */
 export interface PassFigures {
   /**
    * Share of the rumors whose author is identified by spies (colluding nodes) who know the topology and see one rumor

@@ -18,7 +18,7 @@ import { HonestNode } from '../honest-node.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { newNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
-/** The results of the scenario `strangers`. */
+/** The results of the scenario `strangers`. @beta */
 export interface StrangersFigures {
   /** Share of the topics whose members are all connected. */
   readonly connectedShare: number;

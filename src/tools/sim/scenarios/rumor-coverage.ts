@@ -10,6 +10,7 @@ import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 /**
  * The results of the scenario `reach`, as means over all messages. The figures "per node" count only the nodes within
  * the hop limit of the author.
+ * @beta
  */
 export interface ReachFigures {
   /** Share of the nodes within `hops` links of the author that received the rumor. */

@@ -5,7 +5,7 @@ import type { NodeIndex } from '../overlay-node-types.ts';
 import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
 import { SimulatedNetwork } from '../simulated-network.ts';
 
-/** The options of all scenarios. Each scenario ignores those that it does not use. */
+/** The options of all scenarios. Each scenario ignores those that it does not use. @beta */
 export interface ScenarioOptions {
   /** The number of nodes at the start, not counting attackers, 2 to 1,000,000. */
   readonly nodes: number;

@@ -10,7 +10,7 @@ import { OverlayLatencyModel } from '../overlay-latency-model.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
-/** The results of the scenario `sybils`. */
+/** The results of the scenario `sybils`. @beta */
 export interface SybilsFigures {
   /** Share of the honest nodes that a message reaches in the first minute after the attackers stop forwarding. */
   readonly reachFirst: number;

@@ -22,7 +22,7 @@ import { DEFAULT_CHAT } from '../default-gossip-app.ts';
 const USUAL_PORT = 7780;
 const MAX_PORT = 65_535;
 
-/** Options of {@link showPage}. */
+/** Options of {@link showPage}. @beta */
 export interface PageOptions {
   /**
    * The app whose messages the page shows. What you write on the page comes to the app as `app.poke('say', text)`.
@@ -35,7 +35,7 @@ export interface PageOptions {
   readonly practise?: boolean;
 }
 
-/** A web page that is being served to browsers on this machine. */
+/** A web page that is being served to browsers on this machine. @beta */
 export interface ShownPage extends AsyncDisposable {
   /**
    * The address to open. It contains a key: anybody who has it can read everything, speak as you, and make friends. The
@@ -55,6 +55,7 @@ export interface ShownPage extends AsyncDisposable {
  * console.log(`Open ${url}`);
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_PORT_IN_USE`, and `HEARSAY_ALREADY_RUNNING` if the node has a
  *   page already
+ * @beta
  */
 export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
   check(node, options);

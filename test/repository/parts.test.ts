@@ -1,0 +1,111 @@
+/** Keeps the pages, exports and options in step with the README's table "Core and extensions". */
+import { posix } from 'node:path';
+import { describe, expect, test } from '@jest/globals';
+import { readPages, spansIn, type Page } from '../support/markdown.ts';
+import { CORE, opensAsBeta, partOfExport, partOfPath, PARTS } from '../support/parts.ts';
+import { publicExports } from '../support/public-api.ts';
+
+const pages = readPages();
+const pageAt = (path: string): Page => pages.find((page) => page.path === path)!;
+const targetsIn = (text: string, from: string): string[] =>
+  [...text.matchAll(/\]\(([^)#]+)/g)].map(([, target = '']) => posix.join(from, '..', target));
+
+/** The text below a heading, up to the next one that is not below it. */
+function textUnder({ prose, headings }: Page, title: string): string {
+  const { line, level } = headings.find((heading) => heading.title === title)!;
+  const next = headings.find((other) => other.line > line && other.level <= level);
+  return prose
+    .split('\n')
+    .slice(line, next && next.line - 1)
+    .join('\n');
+}
+
+const readme = pageAt('README.md');
+const section = readme.headings.find(({ title }) => title === 'Core and extensions')!;
+const rows = readme.tables
+  .find(({ line }) => line > section.line)!
+  .rows.slice(2)
+  .map(([name = '', status, , switches = '']) => ({
+    part: name.slice(1, name.indexOf(']')),
+    status,
+    switches: spansIn(switches),
+  }));
+const extensions = rows.filter(({ part }) => part !== CORE);
+
+test('the table has the core, and then each extension as beta', () => {
+  expect(rows.map(({ part, status }) => [part, status])).toEqual(
+    PARTS.map((part, at) => [part, at === 0 ? 'core' : 'beta']),
+  );
+});
+
+describe('the pages', () => {
+  const index = pageAt('docs/README.md');
+  // An extension's pages are the rows of its table. The text around that table may point to the core.
+  const listed = rows.map(({ part }) => {
+    const lines = textUnder(index, part).split('\n');
+    const text = lines.filter((line) => part === CORE || line.startsWith('|')).join('\n');
+    return { part, paths: targetsIn(text, index.path) };
+  });
+  const partsOf = (path: string): string[] => {
+    const parts = listed.filter(({ paths }) => paths.includes(path)).map(({ part }) => part);
+    return parts.length > 0 ? parts : [partOfPath(path) ?? []].flat();
+  };
+  // The index and the pages on the source cover all parts.
+  const assigned = pages.filter(({ path }) => /^(examples\/|docs\/(?!README|internals\/|protocol\/))/.test(path));
+
+  test('the index has the parts in the order of the table', () => {
+    expect(index.headings.map(({ title }) => title).filter((title) => PARTS.includes(title))).toEqual(PARTS);
+  });
+
+  test('each page belongs to one part', () => {
+    expect(assigned.length).toBeGreaterThan(60);
+    expect(assigned.map(({ path }) => path).filter((path) => partsOf(path).length !== 1)).toEqual([]);
+  });
+
+  test('the pages of the extensions, and no others, open by saying that they are beta', () => {
+    const wrong = assigned.filter((page) => opensAsBeta(page) === partsOf(page.path).includes(CORE));
+    expect(wrong.map(({ path }) => path)).toEqual([]);
+  });
+
+  test("llms.txt lists only the core's pages as such", () => {
+    const paths = targetsIn(textUnder(pageAt('llms.txt'), 'Docs of the core'), 'llms.txt');
+    expect(paths.length).toBeGreaterThan(10);
+    expect(paths.filter((path) => opensAsBeta(pageAt(path)))).toEqual([]);
+  });
+});
+
+describe('the API', () => {
+  const api = publicExports().map((one) => ({ ...one, part: partOfExport(one.name, one.path) }));
+  const membersOf = (exports: typeof api) =>
+    exports.flatMap(({ name: type, isBeta, members }) =>
+      [...members]
+        .filter(([, { isInherited, isDeprecated }]) => !isInherited && !isDeprecated)
+        .map(([name, member]) => ({ type, name, isBeta: isBeta || member.isBeta })),
+    );
+  const optionTypes = api.filter(({ name }) => /(Options|Rules)$|^RuledMark$/.test(name));
+
+  test('each export belongs to a part', () => {
+    expect(api.filter(({ part }) => part === undefined).map(({ name, path }) => `${path}: ${name}`)).toEqual([]);
+  });
+
+  test('the exports of the extensions, and no others, have `@beta`', () => {
+    expect(api.filter(({ part, isBeta }) => isBeta === (part === CORE)).map(({ name }) => name)).toEqual([]);
+  });
+
+  test('the table names each option in a type of the core that has `@beta`', () => {
+    const named = extensions.flatMap(({ switches }) => switches);
+    const beta = membersOf(optionTypes.filter(({ part }) => part === CORE)).filter(({ isBeta }) => isBeta);
+    expect(beta.length).toBeGreaterThan(10);
+    expect(beta.filter(({ name }) => !named.includes(name))).toEqual([]);
+  });
+
+  test('all that turns an extension on has `@beta`', () => {
+    const calls = membersOf(api.filter(({ name }) => name === 'HearsayNode'));
+    const beta = [
+      ...api.filter(({ isBeta }) => isBeta).flatMap(({ name, entry }) => [name, entry]),
+      ...membersOf(optionTypes).flatMap(({ name, isBeta }) => (isBeta ? name : [])),
+      ...calls.flatMap(({ name, isBeta }) => (isBeta ? `node.${name}` : [])),
+    ];
+    expect(extensions.flatMap(({ switches }) => switches).filter((name) => !beta.includes(name))).toEqual([]);
+  });
+});

@@ -1,0 +1,57 @@
+/** Assigns the source, the examples and the protocol to the parts in the README's table "Core and extensions". */
+import { posix } from 'node:path';
+import type { Page } from './markdown.ts';
+
+export const CORE = 'The core';
+
+/** The folders and files of each part. The longest match decides. docs/README.md assigns the other pages. */
+const PATHS: Readonly<Record<string, readonly string[]>> = {
+  [CORE]: [
+    ...['base', 'marks', 'network', 'node', 'pals', 'runtime', 'store', 'transport', 'wrapper'].map((x) => `src/${x}`),
+    'src/gossip.ts',
+    'src/tools/testing',
+  ],
+  Outboxes: ['src/outbox', 'src/keepers'],
+  Items: ['src/wrapper/items', 'src/marks/item-types.ts'],
+  Stores: ['src/wrapper/state', 'src/wrapper/layer', 'src/integrations/stores'],
+  Classes: ['src/wrapper/object', 'src/wrapper/in-place'],
+  'Devices and backups': ['src/groups/devices'],
+  Groups: ['src/groups', 'src/node/in-group'],
+  Pages: ['src/node/tabs', 'src/integrations/share', 'examples/board', 'examples/plain-page'],
+  Integrations: ['src/integrations'],
+  'The command': ['src/tools', 'src/node/control', 'examples/relay'],
+};
+
+/** The exports that belong to another part than their file. */
+const NAMES: Readonly<Record<string, readonly string[]>> = {
+  [CORE]: ['args', 'Args'],
+  Outboxes: ['OutboxMetrics'],
+  Items: ['ItemsApp'],
+  Stores: ['GossipStore', 'StateApp', 'StateOptions'],
+  Classes: [
+    ...['GossipObject', 'ObjectApp', 'ObjectOptions', 'GossipInPlace', 'InPlaceApp', 'InPlaceOptions'],
+    ...['AppStatus', 'FailedCall', 'WrappedObject'],
+  ],
+  Groups: ['InGroup', 'Revoked', 'RunOptions'],
+};
+
+export const PARTS: readonly string[] = Object.keys(PATHS);
+
+/** @param path from the root */
+export function partOfPath(path: string): string | undefined {
+  const matches = Object.entries(PATHS).flatMap(([part, paths]) =>
+    paths.filter((one) => path === one || path.startsWith(`${one}/`)).map(({ length }) => ({ part, length })),
+  );
+  return matches.sort((a, b) => b.length - a.length)[0]?.part;
+}
+
+/** @param path of the file that declares the export */
+export function partOfExport(name: string, path: string): string | undefined {
+  return Object.keys(NAMES).find((part) => NAMES[part]!.includes(name)) ?? partOfPath(path);
+}
+
+/** Whether the first line after the page's title says that it describes an extension. */
+export function opensAsBeta({ path, prose }: Page): boolean {
+  const link = `${posix.relative(posix.dirname(path), 'README.md')}#core-and-extensions`;
+  return prose.split('\n')[2]?.startsWith(`> **Beta.** This page describes an [extension](${link}).`) === true;
+}
