@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { dataIn, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
+import { dataIn, decodedHeapBytes, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { scan, withRetained } from './fixtures/retaining-table.ts';
 import { settle, TestPeer } from './support/pair.ts';
 
@@ -18,6 +18,7 @@ class DensePeer extends TestPeer {
     Array.from({ length: 60_000 }, () => []),
     Infinity,
   );
+  readonly decodedHeapBytes = decodedHeapBytes;
   reads = 0;
 
   override read(...record: Parameters<TestPeer['read']>): ReturnType<TestPeer['read']> {
