@@ -103,11 +103,12 @@ function errorsIn(given: readonly CodeBlock[], options?: object, context: string
 
 /**
  * Uses all that llms.txt names: `group.send`, `createNode(…)`, `hearsay/yjs`. Its wrong lines
- * come first in their table, and are left out.
+ * come first in their tables, and are left out.
  */
 function namesForAssistants(): string {
-  const [before = '', wrong = ''] = pages.find(({ path }) => path === 'llms.txt')!.prose.split('| wrong | right |');
-  const spans = [...(before + wrong.replace(/^\|[^|]*\|/gm, '')).matchAll(/`([^`\n]+)`/g)].map(([, span = '']) => span);
+  const { prose } = pages.find(({ path }) => path === 'llms.txt')!;
+  const right = prose.replace(/^\| wrong \| right \|[^]*?\n\n/gm, (table) => table.replace(/^\|[^|]*\|/gm, ''));
+  const spans = [...right.matchAll(/`([^`\n]+)`/g)].map(([, span = '']) => span);
   const found = (pattern: RegExp): string[] => [
     ...new Set(spans.flatMap((span) => [...span.matchAll(pattern)].map(([name]) => name))),
   ];
