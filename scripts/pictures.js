@@ -1,7 +1,8 @@
 // Takes the pictures of docs/pictures from the running page, so that they stay true: npm run pictures
+// It also cuts the wide pictures of the examples, which their browser tests take, into versions for a narrow screen.
 import { Buffer } from 'node:buffer';
 import { spawn } from 'node:child_process';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
@@ -18,6 +19,18 @@ const TRAVEL_MS = 2_600;
 /** A message, its way, the answer, and time to read it. */
 const STORY_MS = 10_500;
 const STILL = { width: 1440, height: 900 };
+const NARROW = { width: 390, height: 760, scale: 2, isPhone: true };
+/** The regions of a wide picture that its narrow version stacks, each as `[left, top, height]`. */
+const CUTS = {
+  phones: {
+    width: 340,
+    regions: [
+      [12, 255, 345],
+      [1006, 80, 610],
+    ],
+  },
+  board: { width: 508, regions: [[1155, 0, 640]] },
+};
 const MOVING = { width: 1180, height: 680, scale: 0.75 };
 
 await build({
@@ -71,8 +84,31 @@ const say = async (tab) => {
   await tab.run(() => document.activeElement.blur());
 };
 
-for (const [name, isDark] of Object.entries({ 'page-light': false, 'page-dark': true }))
-  await withPage({ ...STILL, isDark }, async (tab) => {
+for (const [name, { width, regions }] of Object.entries(CUTS)) {
+  const source = `data:image/webp;base64,${await readFile(`${root}docs/pictures/${name}.webp`, 'base64')}`;
+  const tab = await browser.open('about:blank');
+  await tab.emulate({ width, height: regions.reduce((sum, [, , height]) => sum + height, 0) });
+  await tab.run(
+    async (url, parts) => {
+      const image = Object.assign(new Image(), { src: url });
+      await image.decode();
+      document.body.style.margin = '0';
+      document.body.innerHTML = parts
+        .map(
+          ([left, top, height]) => `<div style="height:${height}px;background:url(${url}) -${left}px -${top}px"></div>`,
+        )
+        .join('');
+    },
+    source,
+    regions,
+  );
+  await save(`${name}-narrow`, await tab.picture());
+  await tab.close();
+}
+
+const stills = { 'page-light': STILL, 'page-dark': { ...STILL, isDark: true }, 'page-narrow': NARROW };
+for (const [name, screen] of Object.entries(stills))
+  await withPage(screen, async (tab) => {
     await say(tab);
     await pause(TRAVEL_MS);
     await save(name, await tab.picture());
