@@ -50,7 +50,7 @@ describe('the pages', () => {
     const parts = listed.filter(({ paths }) => paths.includes(path)).map(({ part }) => part);
     return parts.length > 0 ? parts : [partOfPath(path) ?? []].flat();
   };
-  // The index and the pages on the source cover all parts.
+  // The pages on the source cover all parts, and the protocol has an index of its own.
   const assigned = pages.filter(({ path }) => /^(examples\/|docs\/(?!README|internals\/|protocol\/))/.test(path));
 
   test('the index has the parts in the order of the table', () => {
@@ -65,6 +65,16 @@ describe('the pages', () => {
   test('the pages of the extensions, and no others, open by saying that they are beta', () => {
     const wrong = assigned.filter((page) => opensAsBeta(page) === partsOf(page.path).includes(CORE));
     expect(wrong.map(({ path }) => path)).toEqual([]);
+  });
+
+  test("the protocol's index lists each page under the core or the extensions, and only the latter are beta", () => {
+    const protocol = pageAt('docs/protocol/README.md');
+    const listedUnder = (title: string): string[] =>
+      [...new Set(targetsIn(textUnder(protocol, title), protocol.path))].filter((path) => path !== readme.path).sort();
+    const others = pages.filter((page) => page !== protocol && page.path.startsWith('docs/protocol/'));
+    const pathsOf = (isBeta: boolean): string[] =>
+      others.flatMap((page) => (opensAsBeta(page) === isBeta ? page.path : [])).sort();
+    expect([listedUnder(CORE), listedUnder('Extensions')]).toEqual([pathsOf(false), pathsOf(true)]);
   });
 
   test("llms.txt lists only the core's pages as such", () => {

@@ -1,4 +1,4 @@
-/** Assigns the source, the examples and the protocol to the parts in the README's table "Core and extensions". */
+/** Assigns the source and the examples to the parts in the README's table "Core and extensions". */
 import { posix } from 'node:path';
 import type { Page } from './markdown.ts';
 
