@@ -190,7 +190,7 @@ export default function Page() {
     page: 'out',
   },
   'Next.js, a route': {
-    how: "`serverExternalPackages: ['hearsay']`, and [the recipe for reloads](servers.md#reloads)",
+    how: "`serverExternalPackages: ['hearsay']`, and [the recipe for reloads](servers.md#hot-reloads)",
     packages: ['next', 'react', 'react-dom', 'zod'],
     files: {
       ...SERVER,
@@ -204,7 +204,7 @@ export default function Page() {
     ],
   },
   'Vite, a server': {
-    how: 'Follow [the recipe for reloads](servers.md#reloads).',
+    how: 'Follow [the recipe for reloads](servers.md#hot-reloads).',
     packages: ['vite', 'zod'],
     files: { ...SERVER, 'vite.config.mjs': VITE_SERVER },
     run: [['node', 'trial.mjs', 'edited', 'vite/bin/vite.js', '--host', '127.0.0.1', '--strictPort']],

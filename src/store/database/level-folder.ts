@@ -248,7 +248,7 @@ async function withStoreErrors<T>(dir: string, work: () => Promise<T>): Promise<
       throw failed(dir, `The file system of ${dir} cannot lock files, and a node needs that. Use another disk.`, error);
     const advice =
       message === HELD_HERE
-        ? ' That is this process. If a module was reloaded, keep the node and replace the app: see docs/guides/servers.md#reloads in the package.'
+        ? ' That is this process. If a module was reloaded, keep the node and replace the app: see docs/guides/servers.md#hot-reloads in the package.'
         : '';
     throw new HearsayError('HEARSAY_LOCKED', {
       field: 'dir',

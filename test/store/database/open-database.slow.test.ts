@@ -57,7 +57,7 @@ describe('a database in use', () => {
   test('a second node in the same process gets HEARSAY_LOCKED, until the first is closed', async () => {
     const store = await open({ dir });
     await expect(open({ dir })).rejects.toMatchObject({ ...locked, value: dir });
-    await expect(open({ dir })).rejects.toThrow('docs/guides/servers.md#reloads');
+    await expect(open({ dir })).rejects.toThrow('docs/guides/servers.md#hot-reloads');
     await store.close();
     await (await open({ dir })).close();
   });
