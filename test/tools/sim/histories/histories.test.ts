@@ -33,8 +33,8 @@ const results: Result[] = [];
 const further: Result[] = [];
 beforeAll(async () => {
   for (const seed of SEEDS) results.push(await run({ seed }));
-  // Histories with vanishing devices and with close calls, which may have fewer than 50 steps.
-  for (const seed of [300_000_025, 390_000_000]) further.push(await run({ seed }));
+  // Histories with vanishing devices, starts without keepers and close calls, which may have fewer than 50 steps.
+  for (const seed of [300_000_025, 351_137_021, 390_000_000]) further.push(await run({ seed }));
 }, TIMEOUT_MS);
 
 const drawn = (name: string): boolean => [...results, ...further].some(({ counts }) => name in counts);
