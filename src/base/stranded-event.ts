@@ -14,7 +14,7 @@ const LOUD = {
 
 /** Correct programs cause these, too. */
 const QUIET = {
-  closed: 'had reached nobody at the close',
+  closed: 'may have reached nobody, since no acknowledgement had come by the close',
   overdue: 'reached nobody for seven days, and can now be pushed out of the log',
   unacknowledged: 'may not have arrived, and will not be sent again',
   blocked: 'will not go to a blocked friend',

@@ -97,7 +97,7 @@ function bypassOf(object: object, name: string): string | undefined {
     return `\`${name}\` has decorators. A framework that took it before \`node.run\`, or takes it from the prototype, shares nothing. Share a method of a plain service that it calls, or call \`node.run\` before the framework registers its routes.`;
   const isField = !isPlain(object) && Object.hasOwn(object, name);
   if (!isField && !isBoundByItsClass(object, name)) return undefined;
-  return `\`${name}\` is bound to its object. A listener that got it before \`node.run\` shares nothing. Register \`(...given) => this.${name}(...given)\` instead.`;
+  return `\`${name}\` is a field of its object, or is bound to it. A listener that got it before \`node.run\` shares nothing. Register \`(...given) => this.${name}(...given)\` instead.`;
 }
 
 function isBoundByItsClass(object: object, name: string): boolean {
