@@ -354,7 +354,8 @@ class Writer {
       (path, step) => path + (typeof step === 'number' ? `[${step}]` : `.${step.slice(0, SHOWN_KEY_CHARACTERS)}`),
       'data',
     );
-    throw new HearsayError('HEARSAY_BAD_DATA', { field, rule, value });
+    const message = `Expected \`${field}\` ${rule}, got ${value}`;
+    throw new HearsayError('HEARSAY_BAD_DATA', { field, rule, message, value });
   }
 }
 
