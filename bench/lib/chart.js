@@ -2,9 +2,17 @@
 
 /** @import { Ratios } from './ratios.js' */
 
-const WIDTH = 820;
-const [LEFT, RIGHT, TOP, ROW] = [330, 750, 44, 38];
-const [INK, FAINT, CHEAPER, COSTLIER] = ['#1f2328', '#d0d7de', '#2f81b7', '#e08a2e'];
+/** Narrow enough to be legible on a phone, so each bar stands below its labels. */
+const WIDTH = 400;
+const [LEFT, RIGHT, TOP, ROW] = [20, 330, 56, 60];
+const [CHEAPER, COSTLIER] = ['#2f81b7', '#e08a2e'];
+const STYLE = `<style>
+  svg { --page: #ffffff; --ink: #1f2328; --faint: #d0d7de; font: 14px sans-serif; fill: var(--ink); }
+  @media (prefers-color-scheme: dark) { svg { --page: #0d1117; --ink: #e6edf3; --faint: #3d444d; } }
+  rect { fill: var(--page); }
+  .ink { stroke: var(--ink); }
+  .faint { stroke: var(--faint); }
+</style>`;
 
 /** @param {readonly Ratios[]} rows */
 export function chart(rows) {
@@ -14,25 +22,29 @@ export function chart(rows) {
   const x = (/** @type {number} */ ratio) =>
     Math.round(LEFT + ((Math.log2(ratio) - least) / (most - least)) * (RIGHT - LEFT));
   const bottom = TOP + rows.length * ROW;
-  const ticks = Array.from({ length: most - least + 1 }, (_, i) => 2 ** (least + i)).flatMap((tick) => [
-    `<path d="M${x(tick)} ${TOP}V${bottom}" stroke="${tick === 1 ? INK : FAINT}"/>`,
-    `<text x="${x(tick)}" y="${bottom + 18}" text-anchor="middle">${tick < 1 ? `1/${1 / tick}` : tick}</text>`,
-  ]);
+  const ticks = Array.from({ length: most - least + 1 }, (_, i) => 2 ** (least + i));
+  const scale = ticks.flatMap((tick) =>
+    [TOP - 4, bottom + 16].map(
+      (y) => `<text x="${x(tick)}" y="${y}" text-anchor="middle">${tick < 1 ? `1/${1 / tick}` : tick}</text>`,
+    ),
+  );
   const bars = rows.flatMap(({ work, api, unit, peer, ratio: { median, min, max } }, i) => {
-    const y = TOP + (i + 0.5) * ROW;
+    const y = TOP + i * ROW + 48;
     return [
-      `<text x="12" y="${y - 2}">${api}: ${work}</text>`,
-      `<text x="12" y="${y + 12}" font-size="11" opacity="0.7">${unit}, against ${peer}</text>`,
-      `<path d="M${x(1)} ${y}H${x(median)}" stroke="${median > 1 ? COSTLIER : CHEAPER}" stroke-width="18"/>`,
-      `<path d="M${x(min)} ${y - 4}v8m0 -4H${x(max)}m0 -4v8" stroke="${INK}"/>`,
-      `<text x="${WIDTH - 12}" y="${y + 4}" text-anchor="end" font-weight="bold">${median.toFixed(2)}</text>`,
+      `<text x="12" y="${y - 30}">${api}: ${work}</text>`,
+      `<text x="12" y="${y - 14}" font-size="13" opacity="0.8">${unit}, against ${peer}</text>`,
+      ...ticks.map((tick) => `<path d="M${x(tick)} ${y - 9}v18" class="${tick === 1 ? 'ink' : 'faint'}"/>`),
+      `<path d="M${x(1)} ${y}H${x(median)}" stroke="${median > 1 ? COSTLIER : CHEAPER}" stroke-width="12"/>`,
+      `<path d="M${x(min)} ${y - 4}v8m0 -4H${x(max)}m0 -4v8" class="ink"/>`,
+      `<text x="${WIDTH - 12}" y="${y + 5}" text-anchor="end" font-weight="bold">${median.toFixed(2)}</text>`,
     ];
   });
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 30}" width="${WIDTH}" font-family="sans-serif" font-size="13" fill="${INK}">`,
-    '<rect width="100%" height="100%" fill="#fff"/>',
-    `<text x="12" y="24" font-weight="bold">hearsay's cost divided by the peer's: median and spread. Lower is better.</text>`,
-    ...ticks,
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 26}" width="${WIDTH}">`,
+    STYLE,
+    '<rect width="100%" height="100%"/>',
+    `<text x="12" y="24" font-weight="bold">hearsay's cost ÷ the peer's. Lower is better.</text>`,
+    ...scale,
     ...bars,
     '</svg>\n',
   ].join('\n');
