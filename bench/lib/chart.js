@@ -40,7 +40,7 @@ export function chart(rows) {
     ];
   });
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 26}" width="${WIDTH}">`,
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 26}" width="${WIDTH}" height="${bottom + 26}">`,
     STYLE,
     '<rect width="100%" height="100%"/>',
     `<text x="12" y="24" font-weight="bold">hearsay's cost ÷ the peer's. Lower is better.</text>`,
