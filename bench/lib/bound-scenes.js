@@ -176,6 +176,17 @@ const BOUNDS = {
     beyond: 2_000,
     fill: (hub, size) => hub.overtake(size, POINTS),
   },
+  offered: {
+    what: 'messages of a backlog, half of them large',
+    bound: 4_096,
+    async fill(hub, size) {
+      await hub.ann.close();
+      await hub.repeat(size, (at) => hub.bob.app.publish('line', 'x'.repeat(at % 2 === 0 ? 6_000 : 20)));
+      await (await hub.ann.open()).run();
+      await hub.world.time.pass(10_000);
+      if (hub.ann.got !== size) throw new Error(`Ann got ${hub.ann.got} of ${size} messages.`);
+    },
+  },
   held: {
     what: 'messages held for `pass`',
     bound: 1_000,
@@ -218,6 +229,12 @@ const BOUNDS = {
     what: 'absent friends',
     bound: 1_200,
     beyond: 1_300,
+    fill: (hub, size) => hub.repeat(size, () => hub.ann.node.pals.meet(hub.newId()), 50),
+  },
+  pals: {
+    what: 'pals, with that `maxPals`',
+    bound: 2_000,
+    ann: { limits: { maxPals: 2_000 } },
     fill: (hub, size) => hub.repeat(size, () => hub.ann.node.pals.meet(hub.newId()), 50),
   },
   links: {
