@@ -70,6 +70,8 @@ export interface AgentLimits {
   readonly maxUnreadBytes?: number;
   /** @internal */
   readonly handlerTimeoutMs?: number;
+  /** @internal */
+  readonly maxQueuedEvents?: number;
   /** As {@link Limits.maxPayloadBytes}. */
   readonly maxPayloadBytes: number;
   /** As {@link Limits.maxQueuedBytes}. */

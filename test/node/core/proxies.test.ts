@@ -61,3 +61,10 @@ test('`bowl.seen`, by which a proxy avoids a second delivery, knows of a deliver
   await circle.pass(2_000);
   expect(seen).toEqual([true]);
 });
+
+test('under `durable: false`, an author does not get the messages that her own node has come to publish', async () => {
+  const { circle, ann, bob } = await circleOf('ann-bob', { all: { pass: true, hops: 2, durable: false } });
+  await ann.say(lines(20));
+  await circle.pass(120_000);
+  expect([ann.heard, bob.heard.toSorted()]).toEqual([[], lines(20).toSorted()]);
+});
