@@ -1,6 +1,7 @@
 /** No record in RAM says "seen" or "delivered" before the disk does. */
 import { describe, expect, test } from '@jest/globals';
-import { save, wait, type Bowl } from '../../../src/index.ts';
+import { concatMap } from 'rxjs';
+import { save, wait, type Bowl, type Message } from '../../../src/index.ts';
 import { turn } from '../../support/until.ts';
 import { circleOf, lines, printed, type Disk, type Person, type Program, type Scene } from './circle.ts';
 
@@ -43,6 +44,22 @@ describe('a message whose delivery could not be written', () => {
     bob.disk.isFull = false;
     await circle.pass(5_000);
     expect(bob.app.peek('/')).toEqual(lines(5));
+  });
+
+  test('is handed back in `operator-dropped` if `incoming` has delayed it, since it cannot come again', async () => {
+    const fill: (text: string) => void = fillingAt('line 0', () => bob);
+    const handle = (text: string, bowl: Bowl) => (fill(text), append(text, bowl));
+    const incoming = concatMap(async (one: Message) => (await circle.nap(2_000), one));
+    const { circle, ann, bob }: Scene = await circleOf('ann-bob', {
+      all: { form: 'agent' },
+      bob: { ...SAVER, handle, incoming },
+    });
+    await ann.say(lines(1));
+    await circle.pass(5_000);
+    bob.disk.isFull = false;
+    await circle.pass(5_000);
+    expect(bob.app.peek('/')).toEqual([]);
+    expect(bob.named('operator-dropped')).toMatchObject([{ count: 1, value: [{ mark: 'line', data: 'line 0' }] }]);
   });
 
   test('reaches `received$`, which emits only after the write', async () => {
