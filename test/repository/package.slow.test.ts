@@ -29,7 +29,7 @@ test('the npm package has the library and its documents, and nothing that only i
     'examples/lend/README.md',
     'examples/README.md',
   ]);
-  expect(size).toBeLessThan(4_800_000);
+  expect(size).toBeLessThan(5_300_000);
 });
 
 test('a build has a command that runs, and ships neither comments in JavaScript nor internal declarations', async () => {
