@@ -24,12 +24,16 @@ export function basisOf({ type, id }: MemberChange, { people }: Pick<Standing, '
   return [...invitations, `owner ${people.find(({ role }) => role === 'owner')?.id}`];
 }
 
+/** Whether only the page that began it can make it: the user must see the new link, or agree to what leaving loses. */
+export function needsUser({ type }: MemberChange): boolean {
+  return type === 'inviteAgain' || type === 'leave';
+}
+
 /** What a later page does with a change: nothing if it is `done`, and tell the user if it is `outdated`. */
 export function fateOf(change: SavedChange, standing: Pick<Standing, 'people'>): 'due' | 'done' | 'outdated' {
   const { type, id, basis } = change;
   const person = standing.people.find((one) => one.id === id);
-  // Nobody is there to be shown the new link, or to agree to what leaving would lose now.
-  if (type === 'inviteAgain' || type === 'leave') return 'outdated';
+  if (needsUser(change)) return 'outdated';
   if (person === undefined && (type === 'remove' || type === 'endLink' || type === 'setRole')) return 'done';
   if (type === 'setRole' && person?.role === change.role) return 'done';
   if ((type === 'handOver' || type === 'takeOver' || type === 'follow') && person?.role === 'owner') return 'done';
