@@ -6,12 +6,24 @@ import { afterAll, expect, test } from '@jest/globals';
 import { createNode, type NodeEvent } from '../../src/index.ts';
 import { quietly } from '../../src/node/problems/problems-option.ts';
 import { next } from '../support/nodes.ts';
-import { EIGHTH, FIFTH, FIRST, FOURTH, NINTH, SECOND, SEVENTH, SIXTH, THIRD, versionOf } from '../support/version.ts';
+import {
+  EIGHTH,
+  FIFTH,
+  FIRST,
+  FOURTH,
+  NINTH,
+  SECOND,
+  SEVENTH,
+  SIXTH,
+  TENTH,
+  THIRD,
+  versionOf,
+} from '../support/version.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'hearsay-twins-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-test.each([FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH])(
+test.each([FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH])(
   'twins that run %s are reported at their friend, and go on linking',
   async (commit) => {
     const earlier = await versionOf(commit);

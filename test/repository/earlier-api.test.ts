@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
 import { closedLater } from '../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../store/keeper/embedded.ts';
-import { EIGHTH, NINTH, SEVENTH, SIXTH, versionOf } from '../support/version.ts';
+import { EIGHTH, NINTH, SEVENTH, SIXTH, TENTH, versionOf } from '../support/version.ts';
 
 function membersOf(object: object | null): string[] {
   if (object === null || object === Object.prototype) return [];
@@ -23,6 +23,7 @@ test.each([
   ['0.7', SEVENTH],
   ['0.8', EIGHTH],
   ['0.9', NINTH],
+  ['0.10', TENTH],
 ])('the main entry and its handles have all names of release %s', async (_, commit) => {
   const [before, now] = [await namesIn(await versionOf(commit)), await namesIn(today)];
   expect(before).toEqual(expect.arrayContaining(['hearsay.withGossip', 'app.publish', 'group.send']));

@@ -9,7 +9,7 @@ import type { LayeredWrappedObject } from '../../../src/wrapper/layer/layered-ob
 import type { LogCall } from '../../../src/wrapper/layer/replica.ts';
 import { SNAPSHOT_EVERY } from '../../../src/wrapper/object/checkpoint-ladder.ts';
 import { Timed, type Device } from '../../groups/support/timed.ts';
-import { EIGHTH, NINTH, SEVENTH, SIXTH, versionOf } from '../../support/version.ts';
+import { EIGHTH, NINTH, SEVENTH, SIXTH, TENTH, versionOf } from '../../support/version.ts';
 import { PLACES } from '../object/pair.ts';
 import { notes } from './notes.ts';
 
@@ -19,6 +19,7 @@ const EARLIER = {
   '0.7': await releaseAt(SEVENTH),
   '0.8': await releaseAt(EIGHTH),
   '0.9': await releaseAt(NINTH),
+  '0.10': await releaseAt(TENTH),
 };
 
 async function releaseAt(commit: string): Promise<typeof TODAY> {
@@ -208,7 +209,7 @@ describe.each(PLACES)('%s', (place) => {
     expect(ann.note.now()).toEqual({ body: 'before', cards: [], x: 7 });
   });
 
-  test.each(['0.6', '0.7', '0.8', '0.9'] as const)(
+  test.each(['0.6', '0.7', '0.8', '0.9', '0.10'] as const)(
     'this release and %s each start on the checkpoints of the other',
     async (name) => {
       const { world, ann } = await pair(place, { intervalMs: 0 });
