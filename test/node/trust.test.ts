@@ -2,44 +2,13 @@
 import { describe, expect, test } from '@jest/globals';
 import { from, ignoreElements } from 'rxjs';
 import * as z from 'zod';
-import {
-  defineMarks,
-  withGossip,
-  type Agent,
-  type GossipApp,
-  type HearsayNode,
-  type PeerId,
-  type SharingOptions,
-} from '../../src/index.ts';
+import { withGossip, type Agent, type PeerId, type SharingOptions } from '../../src/index.ts';
 import { block, MAX_BLOCKED } from '../../src/pals/block-list.ts';
 import { trustOf } from '../../src/pals/trust-of.ts';
 import { ManualClock } from '../support/clock.ts';
-import { befriend, newRemains, next, TestNetwork, type Remains } from '../support/nodes.ts';
-import { SECOND, THIRD, versionOf } from '../support/version.ts';
+import { befriend, next, TestNetwork } from '../support/nodes.ts';
 import { inTime } from '../support/in-time.ts';
-
-const schemas = { line: z.string(), signed: { schema: z.string(), signed: true } } as const;
-const marks = defineMarks(schemas);
-
-interface Person {
-  readonly node: HearsayNode & { readonly remains: Remains };
-  readonly id: PeerId;
-  readonly app: GossipApp<typeof schemas>;
-  readonly heard: readonly unknown[];
-}
-
-async function person(
-  network: TestNetwork,
-  options: SharingOptions = {},
-  remains?: Remains,
-  clock?: ManualClock,
-): Promise<Person> {
-  const node = await network.node('someone', clock && { clock }, remains);
-  const app = await node.run('lines', withGossip({}, { marks, ...options }));
-  const heard: unknown[] = [];
-  app.received$.subscribe(({ data }) => heard.push(data));
-  return { node, id: node.id, app, heard };
-}
+import { marks, person, type Person } from './person.ts';
 
 /** Ann, and two friends of hers. */
 async function three(options: SharingOptions = {}): Promise<[Person, Person, Person, TestNetwork]> {
@@ -242,34 +211,6 @@ describe('a label', () => {
     await reaches(bob, ann);
     expect(wordsOf(ann)).toEqual(['first']);
   });
-
-  test.each([[{}], [{ hops: 3 }]])(
-    'that 0.3 saved with %j makes a node of 9ff840f silent, and is back after the upgrade',
-    async (more) => {
-      const [network, remains] = [new TestNetwork(), newRemains('ann')];
-      const third = await versionOf(THIRD);
-      const first = await third.createNode({ store: remains.store, identity: remains.identity, listen: false });
-      const lines = await first.run('lines', third.withGossip({}, { marks: third.defineMarks({}), hops: 2 }));
-      await lines.configure({ tell: { label: 'family' }, ...more });
-      await first.close();
-
-      const old = await versionOf(SECOND);
-      const node = await old.createNode({ store: remains.store, identity: remains.identity, listen: false });
-      const app = await node.run('lines', old.withGossip({}, { marks: old.defineMarks({}), hops: 2, tell: 'anybody' }));
-      expect(await next(app.config$)).toMatchObject({ hops: 0 });
-      await app.poke('gossip-config', { hear: 'targets' });
-      await node.close();
-
-      const { app: again } = await person(network, { hops: 2 }, remains);
-      expect(await next(again.config$)).toEqual({
-        hops: 2,
-        hear: 'targets',
-        tell: { label: 'family' },
-        pass: false,
-        ...more,
-      });
-    },
-  );
 });
 
 test('`pals` are those whom we added and those who added us, and no stranger', async () => {

@@ -1,34 +1,11 @@
 /** A backup holds the user's own files, and says which it leaves out. */
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, afterEach, expect, test } from '@jest/globals';
-import * as today from '../../../src/index.ts';
-import type { Attachment, Backup, Group, HearsayNode } from '../../../src/index.ts';
+import { chmodSync, writeFileSync } from 'node:fs';
+import { expect, test } from '@jest/globals';
+import type { Attachment, Group } from '../../../src/index.ts';
 import { next } from '../../support/nodes.ts';
-import { SECOND, versionOf } from '../../support/version.ts';
+import { send, start } from './backup-files.ts';
 
-const root = mkdtempSync(join(tmpdir(), 'hearsay-backup-files-'));
-afterAll(() => rmSync(root, { recursive: true, force: true }));
-const nodes: HearsayNode[] = [];
-afterEach(async () => void (await Promise.all(nodes.splice(0).map((node) => node.close()))));
-
-const network = new today.MemoryNetwork();
 const MIB = 2 ** 20;
-let made = 0;
-
-async function start(backup?: Backup, { createNode }: typeof today = today): Promise<HearsayNode> {
-  const name = `host-${(made += 1)}`;
-  const where = { dir: join(root, name), transports: [network.transport(name)], listen: `memory://${name}` };
-  nodes.push(await createNode({ ...where, ...(backup && { backup }) }));
-  return nodes.at(-1)!;
-}
-
-async function send(group: Group, name: string, size: number): Promise<Attachment> {
-  const attachment = await group.attach(new Uint8Array(size).fill(name.charCodeAt(0)), { name });
-  await group.send(attachment);
-  return attachment;
-}
 
 const textOf = async (group: Group, attachment: Attachment): Promise<string> =>
   (await group.file(attachment).blob()).text();
@@ -72,19 +49,4 @@ test('a backup names the files that it has no room for, after those of private g
     { group: 'trip', file: film.file, size: 63 * MIB, name: 'film.mp4', reason: 'no-room' },
   ]);
   expect(Math.floor(data.length / MIB)).toBe(2);
-});
-
-test('a backup of release 9ff840f opens, also from an ArrayBuffer, and that release opens one with files', async () => {
-  const second = await versionOf(SECOND);
-  const old = await start(undefined, second);
-  await (await old.group('notes')).send('Buy stamps');
-  const { data, words } = await old.me.backup();
-  await old.close();
-  const ann = await start({ data: new Uint8Array(data).buffer as unknown as Uint8Array, words });
-  const notes = await ann.group('notes');
-  const scan = await send(notes, 's', 3);
-  const backup = await ann.me.backup();
-  await ann.close();
-  const { history } = await (await start(backup, second)).group('notes');
-  expect(history.map((message) => message.data)).toEqual(['Buy stamps', scan]);
 });

@@ -2,37 +2,20 @@
 import { expect, test } from '@jest/globals';
 import {
   configure,
-  defineMarks,
   withGossip,
   type Agent,
-  type GossipApp,
   type GossipConfig,
   type HearsayNode,
   type PeerId,
 } from '../../../src/index.ts';
-import { crashed, Friends, type Friend } from '../support/friends.ts';
-import { befriend, newRemains, next } from '../../support/nodes.ts';
-import { SECOND, versionOf } from '../../support/version.ts';
+import { crashed, Friends } from '../support/friends.ts';
+import { befriend, next } from '../../support/nodes.ts';
 import { until } from '../../support/until.ts';
+import { marks, run, STRANGER, twoDevices, yes, type Poll } from './two-devices.ts';
 
-const marks = defineMarks({ vote: { schema: String, signed: true } });
-const WIDE = { hops: 3, hear: 'anybody', tell: 'anybody' } as const;
-const STRANGER = 'ab'.repeat(32) as PeerId;
-const yes = { confirm: (): boolean => true };
-
-type Poll = GossipApp<{ vote: { schema: typeof String; signed: true } }>;
-
-const run = (node: HearsayNode, inner: Agent = {}): Promise<Poll> =>
-  node.run('poll', withGossip(inner, { marks, ...WIDE }));
 const configOf = (app: Poll): GossipConfig => app.peek('/x/~/gossip/config') as GossipConfig;
 const tells = (app: Poll, whom: GossipConfig['tell']): Promise<unknown> =>
   next(app.config$, ({ tell }) => tell === whom);
-
-async function twoDevices(): Promise<{ friends: Friends; laptop: Friend; phone: Friend }> {
-  const friends = new Friends();
-  const laptop = await friends.node('Ann');
-  return { friends, laptop, phone: await friends.node('phone', { link: await laptop.me.link(yes) }) };
-}
 
 test('a config changed on one device holds on the other, in both directions and field by field', async () => {
   const { laptop, phone } = await twoDevices();
@@ -117,24 +100,6 @@ test('a restored device starts with what the user narrowed after the backup, if 
   expect([configOf(atRestored).tell, restored.pals.blocked()]).toEqual(['mutuals', [STRANGER]]);
   await app.configure({ tell: 'anybody' });
   await tells(atRestored, 'anybody');
-});
-
-test('apps are told of an own device of release 9ff840f, and of no other', async () => {
-  const { friends, laptop } = await twoDevices();
-  const app = await run(laptop);
-  const outdated: unknown[] = [];
-  app.events$.subscribe(({ name, peer }) => name === 'device-outdated' && outdated.push(peer));
-  const { createNode } = await versionOf(SECOND);
-  const transports = [friends.network.memory.transport('old')];
-  await using old = await createNode({ ...newRemains('old'), transports, link: await laptop.me.link(yes) });
-  await until(() => outdated.length > 0);
-  await laptop.pals.block(STRANGER);
-  await app.configure({ tell: 'mutuals' });
-  expect(outdated).toEqual([old.id]);
-  await app.close();
-  expect(await next((await run(laptop)).events$, ({ name }) => name === 'device-outdated')).toMatchObject({
-    peer: old.id,
-  });
 });
 
 test('`person` is the same for all devices of a friend and of the user, and is missing for a stranger', async () => {

@@ -1,72 +1,11 @@
 /** The files of a message that was taken back leave all disks, unless something else needs them. */
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, afterEach, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import * as today from '../../../src/index.ts';
-import type { Attachment, Group, GroupOptions, HearsayNode } from '../../../src/index.ts';
-import { keeperDisk } from '../../../src/keepers/server/keeper-database-adapter.ts';
-import { nodeLimits } from '../../../src/base/limits.ts';
-import { openStore } from '../../../src/store/open-store.ts';
+import type { HearsayNode } from '../../../src/index.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { befriend, next } from '../../support/nodes.ts';
-import { SECOND, versionOf } from '../../support/version.ts';
 import { pause, until } from '../../support/until.ts';
-
-const root = mkdtempSync(join(tmpdir(), 'hearsay-take-back-'));
-afterAll(() => rmSync(root, { recursive: true, force: true }));
-const nodes: HearsayNode[] = [];
-afterEach(async () => void (await Promise.all(nodes.splice(0).map((node) => node.close()))));
-
-type Trip = Group<readonly Attachment[]>;
-const photo = (shade: number): Uint8Array => new Uint8Array(40_000).fill(shade);
-const GONE = { code: 'HEARSAY_CLOSED', message: expect.stringContaining('taken back') };
-
-class Devices {
-  readonly #network = new today.MemoryNetwork();
-  readonly #root = mkdtempSync(join(root, 'devices-'));
-
-  async start(name: string, { createNode }: typeof today = today, more: today.NodeOptions = {}): Promise<HearsayNode> {
-    const transports = [this.#network.transport(name)];
-    nodes.push(await createNode({ dir: this.dirOf(name), name, transports, listen: `memory://${name}`, ...more }));
-    return nodes.at(-1)!;
-  }
-
-  async pair(options: GroupOptions<readonly Attachment[]> = {}) {
-    const [ann, bob] = [await this.start('ann'), await this.start('bob')];
-    const hers: Trip = await ann.group('trip', options);
-    const his: Trip = await bob.accept(await hers.invite(), options);
-    return { ann, bob, hers, his };
-  }
-
-  dirOf(name: string): string {
-    return join(this.#root, name);
-  }
-
-  /** What a node that does not run keeps for others. */
-  async keptBytes(name: string): Promise<number> {
-    const store = await openStore({ dir: this.dirOf(name) }, nodeLimits(), Date.now);
-    const saved = await keeperDisk(store).load();
-    await store.close();
-    return saved.reduce((sum, { bytes }) => sum + bytes, 0);
-  }
-
-  /** For each attachment, whether anything of it is on that disk. */
-  has(name: string, ...attachments: readonly Attachment[]): readonly boolean[] {
-    const folder = join(this.dirOf(name), 'files');
-    const paths = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : [];
-    return attachments.map(({ file }) => paths.some((path) => path.includes(file)));
-  }
-}
-
-/** Sends the files, and waits until the other member has them. @returns the id of the message */
-async function share(from: Trip, to: Trip, ...files: readonly Attachment[]): Promise<string> {
-  await from.send(files);
-  const { id } = from.history.at(-1)!;
-  await next(to.messages$, (message) => message.id === id);
-  for (const file of files) await to.file(file).blob();
-  return id;
-}
+import { Devices, GONE, photo, share, type Trip } from './take-back.ts';
 
 async function takeBack(from: Trip, to: Trip, id: string): Promise<void> {
   await from.takeBack(id);
@@ -152,22 +91,6 @@ test('a call that waits for the file ends when its message is taken back', async
   await next(his.file(nobodys).progress$);
   await hers.takeBack(hers.history[0]!.id);
   await waiting;
-});
-
-test('files that release 9ff840f kept after a take-back go at the next start, although the app shows only the latest', async () => {
-  const devices = new Devices();
-  const old = await devices.start('ann', await versionOf(SECOND));
-  const before: Trip = await old.group('trip');
-  const wrong = await before.attach(photo(1));
-  await before.send([wrong]);
-  await before.takeBack(before.history[0]!.id);
-  await before.send([]);
-  await old.close();
-  expect(devices.has('ann', wrong)).toEqual([true]);
-  const ann = await devices.start('ann');
-  await expect((await ann.group('trip', { latest: 1 })).file(wrong).blob()).rejects.toMatchObject(GONE);
-  await ann.close();
-  expect(devices.has('ann', wrong)).toEqual([false]);
 });
 
 test('the old attachment cannot be sent again, and a new one of the same file survives, also a restart', async () => {
@@ -256,17 +179,4 @@ test("a document that gets another group's attachment raises not-saved", async (
     name: 'not-saved',
     reason: expect.stringContaining('view.jpg'),
   });
-});
-
-test('a keeper of release 9ff840f keeps files, and its refusal to delete one keeps nobody online', async () => {
-  const devices = new Devices();
-  const { ann, hers, his } = await devices.pair();
-  await befriend(await devices.start('cat', await versionOf(SECOND)), ann);
-  const id = await share(hers, his, await hers.attach(photo(1)));
-  await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true);
-  const pending = next(hers.keepers$, ([keeper]) => keeper?.hasAll === false);
-  await hers.takeBack(id);
-  await pending;
-  expect(await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true)).toMatchObject([{ name: 'cat' }]);
-  expect(ann.reach.offline).toMatch(/You can go offline/);
 });

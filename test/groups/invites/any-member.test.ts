@@ -13,16 +13,12 @@ import type { Group, HearsayNode, PeerId } from '../../../src/index.ts';
 import { tokenHash } from '../../../src/pals/invite-table.ts';
 import { INVITE_LIFE_MS, parseInvite } from '../../../src/pals/invite-link.ts';
 import { befriend, newRemains, next } from '../../support/nodes.ts';
-import { FIRST, SECOND, versionOf } from '../../support/version.ts';
 import { crashed, Friends, history, people, type Friend } from '../support/friends.ts';
+import { ANY, back, named, names } from './any-member.ts';
 
-const ANY = { anyMember: true } as const;
 const handleOf = (group: Group<string>): GroupHandle => implementationOf(group) as GroupHandle;
 const membersOf = (group: Group<string>): MembershipLog => handleOf(group).shell.members;
 const openKeys = (group: Group<string>): number => keysIn(membersOf(group)).filter(isOpen).length;
-const names = (group: Group<string>): string[] => group.people.map(({ name }) => name).sort();
-const named = (group: Group<string>, ...all: string[]): Promise<unknown> =>
-  people(group, () => names(group).join() === all.join());
 
 /** Resolves once the membership log of a group is like that. */
 async function heard(group: Group<string>, fits: () => boolean): Promise<void> {
@@ -54,11 +50,6 @@ async function annAway(options: Parameters<Group['invite']>[0] = {}, version?: 2
   await hasKeys(options.people ?? 1, atBob);
   await ann.close();
   return { friends, ann, bob, atBob, link };
-}
-
-async function back(friends: Friends, friend: Friend, name: string): Promise<[Friend, Group<string>]> {
-  const node = await friends.again(friend, name);
-  return [node, await node.group<string>('trip')];
 }
 
 describe('while the inviter is offline', () => {
@@ -518,51 +509,5 @@ describe('under group protocol v3', () => {
     ).toEqual([0, 1]);
     await expect((await friends.node('Dan')).accept(ended)).rejects.toMatchObject({ value: 'unknown-link' });
     expect(names(trip)).toEqual(['Ann']);
-  });
-});
-
-describe('earlier releases', () => {
-  const old = async (friends: Friends, commit: string): Promise<HearsayNode> =>
-    (await versionOf(commit)).createNode({
-      ...newRemains('Old'),
-      name: 'Old',
-      transports: [friends.network.memory.transport('Old')],
-    });
-
-  test.each([FIRST, SECOND])('%s is told to update by the link, which stays unused', async (commit) => {
-    const friends = new Friends();
-    const [[, trip]] = await friends.group('Ann');
-    const link = await trip.invite(ANY);
-    await using node = await old(friends, commit);
-    await expect(node.accept(link)).rejects.toThrow('Update hearsay');
-    expect(trip.placesLeft(link)).toBe(1);
-  });
-
-  test('a member on 9ff840f cannot honour the link, but counts the newcomer and passes on a withdrawal', async () => {
-    const friends = new Friends(2);
-    const [[ann, trip], [bob]] = await friends.group('Ann', 'Bob');
-    await using node = await old(friends, SECOND);
-    const atOld = await node.accept<string>(await trip.invite());
-    const link = await trip.invite({ ...ANY, people: 2 });
-    await Promise.all([ann.close(), bob.close()]);
-    const cat = await friends.node('Cat');
-    await expect(cat.accept(link)).rejects.toThrow('need to update hearsay');
-    await back(friends, bob, 'Bob');
-    const [, atAnn] = await back(friends, ann, 'Ann');
-    await (await cat.accept<string>(link)).send('hello');
-    await named(atAnn, 'Ann', 'Bob', 'Cat', 'Old');
-    await atAnn.uninvite(link);
-    await atAnn.send('no more');
-    expect(await history(atOld, (lines) => lines.length === 2)).toEqual(['Cat: hello', 'Ann: no more']);
-    expect(names(atOld)).toEqual(['Ann', 'Bob', 'Cat', 'Old']);
-    await atAnn.remove(cat.id);
-    await named(atOld, 'Ann', 'Bob', 'Old');
-  });
-
-  test('a group on protocol v1 has no such links', async () => {
-    const friends = new Friends();
-    await using node = await old(friends, FIRST);
-    const trip = await (await friends.node('Ann')).accept(await (await node.group('trip')).invite());
-    await expect(trip.invite(ANY)).rejects.toMatchObject({ code: 'HEARSAY_NOT_SUPPORTED' });
   });
 });

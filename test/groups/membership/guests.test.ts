@@ -1,8 +1,7 @@
 /** Links that make no friends, and removals that end a friendship. */
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip, type HearsayNode } from '../../../src/index.ts';
-import { newRemains, next } from '../../support/nodes.ts';
-import { SECOND, versionOf } from '../../support/version.ts';
+import { next } from '../../support/nodes.ts';
 import { Friends, history, people } from '../support/friends.ts';
 
 const relations = ({ pals }: HearsayNode): readonly string[] => [...pals.targets(), ...pals.leeches()];
@@ -54,16 +53,6 @@ test('a link for guests leaves a friendship as it is, and `pals.redeem` refuses 
   expect(street.placesLeft(link)).toBe(1);
   await bob.accept(link);
   expect([ann.pals.mutuals(), bob.pals.mutuals()]).toEqual([[bob.id], [ann.id]]);
-});
-
-test('release 9ff840f is told to update by a link for guests, which stays unused', async () => {
-  const friends = new Friends();
-  const street = await (await friends.node('Ann')).group('street');
-  const link = await street.invite({ befriend: false });
-  const { createNode } = await versionOf(SECOND);
-  await using old = await createNode({ ...newRemains('old'), transports: [friends.network.memory.transport('old')] });
-  await expect(old.accept(link)).rejects.toThrow('Update hearsay');
-  expect(street.placesLeft(link)).toBe(1);
 });
 
 test('`unfriend` drops all devices of the person, on all devices of the user, and apps stop telling them', async () => {

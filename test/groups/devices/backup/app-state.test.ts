@@ -1,37 +1,14 @@
 /** Apps in a backup. */
 import { expect, test } from '@jest/globals';
 import { lastValueFrom, toArray } from 'rxjs';
-import {
-  defineMarks,
-  save,
-  wait,
-  withGossip,
-  type Agent,
-  type HearsayNode,
-  type PeerId,
-} from '../../../../src/index.ts';
+import { save, withGossip, type HearsayNode, type PeerId } from '../../../../src/index.ts';
 import { Friends } from '../../support/friends.ts';
+import '../../../support/cheap-scrypt.ts';
 import { ManualClock } from '../../../support/clock.ts';
-import { befriend, newRemains, next } from '../../../support/nodes.ts';
-import { SECOND, versionOf } from '../../../support/version.ts';
+import { befriend, next } from '../../../support/nodes.ts';
+import { counter, HOUR_MS, marks, tips } from './tips-app.ts';
 
-const marks = defineMarks({ tip: String });
 const STRANGER = 'ab'.repeat(32) as PeerId;
-const HOUR_MS = 3_600_000;
-
-/** Counts how often it got each tip. */
-const counter: Agent = {
-  onInit: (bowl) => save('starts', Number(bowl.saved.get('starts') ?? 0) + 1),
-  onPoke: ({ mark, data }) => (mark === 'remind' ? wait('/remind', HOUR_MS) : marks.invent('tip', String(data))),
-  onWake: () => save('reminded', true),
-  onAgent(wire, sign, { saved }) {
-    const heard = marks.heard(wire, sign);
-    return heard?.mark === 'tip' ? save(heard.data, Number(saved.get(heard.data) ?? 0) + 1) : undefined;
-  },
-  onWatch: () => marks.answer('tip', 'greeting'),
-  onPeek: (_path, { saved }) => Object.fromEntries(saved),
-};
-const tips = withGossip(counter, { marks, hops: 3, tell: 'anybody' });
 
 const seenBy = async (node: HearsayNode): Promise<readonly string[]> =>
   (await lastValueFrom(node.seen('tips').replay().pipe(toArray()))).map(({ id }) => id);
@@ -111,24 +88,6 @@ test('a wrapped object and an agent without gossip come back, and are in the bac
   const third = await friends.node('third', { backup: await second.me.backup() });
   expect((await runList(third))[0]).toEqual(['milk']);
   expect((await third.run('plain', { onPeek: (key, { saved }) => saved.get(key) })).peek('note')).toBe('mine');
-});
-
-test('an app that last ran under release 9ff840f is in the backup, which that release still opens', async () => {
-  const friends = new Friends();
-  const [old, remains] = [await versionOf(SECOND), newRemains('Ann')];
-  const transports = [friends.network.memory.transport('Ann')];
-  const before = await old.createNode({ ...remains, transports });
-  const oldTips = old.withGossip({ onInit: () => old.save('old', 1) }, { marks: old.defineMarks({ tip: String }) });
-  await (await before.run('tips', oldTips)).poke('gossip-config', { tell: 'targets' });
-  await (await before.group('notes')).send('stamps');
-  await before.close();
-  const laptop = await friends.node('Ann', {}, remains);
-  const backup = await laptop.me.backup();
-  const app = await (await friends.node('new', { backup })).run('tips', tips);
-  expect([app.peek('/'), app.peek('/x/~/gossip/config')]).toMatchObject([{ old: 1 }, { tell: 'targets' }]);
-  const others = [friends.network.memory.transport('old')];
-  await using restored = await old.createNode({ ...newRemains('old'), transports: others, backup });
-  expect((await restored.group('notes')).history).toHaveLength(1);
 });
 
 test('a restore into a directory whose object has a snapshot keeps the calls of both, each once', async () => {

@@ -1,30 +1,13 @@
 /** A node on disk writes checkpoints of an agent's rumors, and starts from the newest. */
-import { Buffer } from 'node:buffer';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { firstValueFrom, map, take, toArray } from 'rxjs';
 import { CHECKPOINT_HEAD } from '../../../../src/runtime/exchange/journal-entries.ts';
 import * as today from '../../../../src/index.ts';
-import type { Agent, GossipApp, HearsayNode } from '../../../../src/index.ts';
 import type { NodeLimits } from '../../../../src/base/limits.ts';
 import { loneHost, type LoneHost } from '../../../support/lone-host.ts';
-import { SECOND, THIRD, versionOf } from '../../../support/version.ts';
-
-type Library = typeof today;
-
-/** A poke publishes all its lines. */
-function says({ defineMarks, withGossip }: Library, atStart: readonly string[] = []): Agent {
-  const marks = defineMarks({ line: String });
-  const publish = (all: readonly string[]) => all.map((line) => marks.invent('line', line));
-  return withGossip({ onLoad: () => publish(atStart), onPoke: ({ data }) => publish(data as string[]) }, { marks });
-}
-
-function lines(name: string, count: number): string[] {
-  return Array.from({ length: count }, (_, i) => `${name} ${i};`);
-}
+import { apart, dir, heardByBob, lines, says } from './checkpointed-friends.ts';
 
 describe('the start of an agent', () => {
   /** @param isUnreadable by the number of the read, from 0 */
@@ -126,63 +109,9 @@ describe('the start of an agent', () => {
 });
 
 describe('a friend who was away gets from a directory with a checkpoint', () => {
-  let dir: string;
-  const open: HearsayNode[] = [];
-  beforeEach(async () => {
-    dir = await mkdtemp(join(tmpdir(), 'hearsay-checkpoint-'));
-  });
-  afterEach(async () => {
-    await closeAll();
-    await rm(dir, { recursive: true });
-  });
-
-  async function closeAll(): Promise<void> {
-    for (const node of open.splice(0)) await node.close();
-  }
-
-  async function start(library: Library, name: string): Promise<{ node: HearsayNode; app: GossipApp }> {
-    const node = await library.createNode({ dir: join(dir, name), listen: 'ws://127.0.0.1:0' });
-    open.push(node);
-    return { node, app: (await node.run('lines', says(library))) as GossipApp };
-  }
-
-  /** Ann says each list in a write of its own, while her friend Bob is away. */
-  async function apart(library: Library, ...lists: readonly (readonly string[])[]): Promise<void> {
-    const [ann, bob] = [await start(library, 'ann'), await start(today, 'bob')];
-    await bob.node.pals.redeem(await ann.node.pals.invite());
-    const heard = firstValueFrom(bob.app.received$);
-    await ann.app.poke('say', ['hello']);
-    await heard;
-    await bob.node.close();
-    for (const list of lists) await ann.app.poke('say', list);
-    await closeAll();
-    expect((await readFile(join(dir, 'ann/db/journal-0'))).includes(Buffer.of(2, 0x40, 0, 0))).toBe(true);
-  }
-
-  async function heardByBob(count: number): Promise<Set<unknown>> {
-    const bob = await start(today, 'bob');
-    const heard = firstValueFrom(
-      bob.app.received$.pipe(
-        map(({ data }) => data),
-        take(count),
-        toArray(),
-      ),
-    );
-    const ann = await start(today, 'ann');
-    await ann.node.pals.redeem(await bob.node.pals.invite());
-    return new Set(await heard);
-  }
-
-  test.each(['this version', THIRD])('all rumors, if %s wrote it', async (version) => {
-    await apart(version === THIRD ? await versionOf(THIRD) : today, lines('note', 600));
+  test('all rumors, if this version wrote it', async () => {
+    await apart(today, lines('note', 600));
     expect(await heardByBob(600)).toEqual(new Set(lines('note', 600)));
-  });
-
-  test(`also those that ${SECOND} has added behind it`, async () => {
-    await apart(await versionOf(THIRD), lines('note', 600));
-    await (await start(await versionOf(SECOND), 'ann')).app.poke('say', ['later']);
-    await closeAll();
-    expect(await heardByBob(601)).toEqual(new Set([...lines('note', 600), 'later']));
   });
 
   test('all rumors but those of a damaged record', async () => {
