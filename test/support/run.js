@@ -1,4 +1,7 @@
-/** `npm test`: Jest on the default tiers, unless the arguments name files or tiers, or `PHASE` a step of CI. */
+/**
+ * `npm test`: Jest on the default tiers, unless the arguments name files or tiers, or `PHASE` a phase of CI.
+ * `--core` selects the core's files, of all tiers.
+ */
 import process from 'node:process';
 import { installIfNeeded } from '../../scripts/install-if-needed.js';
 
@@ -6,9 +9,11 @@ installIfNeeded();
 const { buildArgv, run } = await import('jest');
 const { DEFAULT_TIERS } = await import('./tiers.js');
 
-const args = process.argv.slice(2);
+const isCore = process.argv.includes('--core');
+if (isCore) process.env['PART'] = 'core';
+const args = process.argv.slice(2).filter((arg) => arg !== '--core');
 const { _: files, testPathPatterns, selectProjects } = await buildArgv(args);
-const phase = process.env['PHASE'] ?? 'default';
+const phase = process.env['PHASE'] ?? (isCore ? 'all' : 'default');
 const hasChosen =
   phase !== 'default' || files.length > 0 || testPathPatterns !== undefined || selectProjects !== undefined;
 

@@ -1,0 +1,24 @@
+import { execSync } from 'node:child_process';
+import { relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from '@jest/globals';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+function filesOf(script: string, choice: { readonly PART?: string } = {}): string[] {
+  const env = { ...process.env, PHASE: undefined, PART: undefined, ...choice };
+  const lines = execSync(`npm run --silent ${script} -- --listTests`, { cwd: ROOT, env, encoding: 'utf8' });
+  return lines
+    .trim()
+    .split('\n')
+    .map((path) => relative(ROOT, path).replaceAll(sep, '/'));
+}
+
+test("`npm run test:core` has the core's tests of all tiers, and `PART=rest` has each other file", () => {
+  const [core, rest] = [filesOf('test:core'), filesOf('test:all', { PART: 'rest' })];
+  expect(core).toEqual(
+    expect.arrayContaining(['test/node/trust.test.ts', 'test/node/kill.slow.test.ts', 'test/wire/versions.test.ts']),
+  );
+  expect(core.filter((path) => /\/(browser|groups|items|outbox|tabs)\//.test(path))).toEqual([]);
+  expect([...core, ...rest].sort()).toEqual(filesOf('test:all').sort());
+});
