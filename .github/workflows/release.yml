@@ -11,11 +11,13 @@ permissions:
 jobs:
   pack:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # Tests run earlier releases from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
           node-version: 24
@@ -28,7 +30,10 @@ jobs:
       - run: npm ci
       - run: npm run check
       - run: npm run api -- --check
-      - run: npm test
+      - run: PHASE=default npm run test:core
+      - run: PHASE=simulations npm run test:core
+      - run: PHASE=real-time npm run test:core
+      - run: PART=rest npm test
       - run: npm run pack:check
       # npm refuses provenance unless the package names the repository that built it.
       - name: Name the repository in the package
@@ -36,7 +41,7 @@ jobs:
           home=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY
           npm pkg set repository.type=git "repository.url=git+$home.git" "homepage=$home#readme" "bugs.url=$home/issues"
       - run: npm pack
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: package
           path: hearsay-*.tgz
@@ -54,12 +59,10 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: package
       - name: Publish
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
-          [[ -z $NPM_TOKEN ]] || npm config set "$(npm config get registry | cut -d: -f2-):_authToken" "$NPM_TOKEN"
-          npm publish ./hearsay-*.tgz --provenance --access public
+          if [[ $GITHUB_REF_NAME == *-* ]]; then tag=next; else tag=latest; fi
+          npm publish ./hearsay-*.tgz --provenance --tag "$tag"

@@ -29,7 +29,7 @@ jobs:
           options=$(jq --arg home "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" '.navigationLinks.Source = $home' typedoc.json)
           echo "$options" > typedoc.json
       - run: npm run docs
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: build/docs
 
@@ -45,4 +45,4 @@ jobs:
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
       - id: deploy
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
