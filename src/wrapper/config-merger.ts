@@ -4,7 +4,7 @@ import { hostOf } from '../base/wrapper-host.ts';
 import { configChange, expectNoPass, fromSaved, toSaved, type GossipConfig } from './config.ts';
 import type { Input } from './core/inputs-and-effects.ts';
 import type { StaticSettings } from './effects/route-effects.ts';
-import { eventEffect } from './object/object-events.ts';
+import { eventEffect } from './effects/event-effects.ts';
 import { ConfigChoices } from './saved/config-choices.ts';
 import { CONFIG_KEY } from './saved/reserved-names.ts';
 

@@ -4,7 +4,7 @@ import { PLAIN_TRAITS, traitsOf, type Traits } from '../base/traits.ts';
 import { hostOf, NO_HOST } from '../base/wrapper-host.ts';
 import { mapEffects } from './effects/transform-handler-effects.ts';
 import { fieldsMissing } from './inner-agent.ts';
-import { failure } from './object/object-events.ts';
+import { failure } from './effects/event-effects.ts';
 
 /** Makes each start report `failed` if the host lacks a trait that the agent needs. The app runs all the same. */
 export function checkingTraits(agent: Agent): Agent {

@@ -10,7 +10,7 @@ import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
 import { checked } from '../../wrapper/object/call-codec.ts';
 import type { CheckedObject } from '../../wrapper/object/options.ts';
 import { GeneratedValues } from '../../wrapper/object/generated-values.ts';
-import { errorOf, failure } from '../../wrapper/object/object-events.ts';
+import { errorOf, failure } from '../../wrapper/effects/event-effects.ts';
 import { andThen, attempt, type MaybePromise } from '../../wrapper/object/maybe-promise.ts';
 import { GroupAgentRunner, type RuleOf } from './group-agent-runner.ts';
 import type { AppLogView } from './app-log-view.ts';

@@ -8,7 +8,7 @@ import { publicError, type LogCall, type Replica, type ReplicaPort } from '../la
 import { encode, hash, kindOf, membersOf, need } from '../layer/values.ts';
 import { GeneratedValues } from '../object/generated-values.ts';
 import type { CallContext } from '../object/layer.ts';
-import { errorOf } from '../object/object-events.ts';
+import { errorOf } from '../effects/event-effects.ts';
 import type { SnapshotOptions } from '../object/options.ts';
 import { expectSync, ObjectFollower, type ObjectCall, type ObjectSnapshot } from './object-follower.ts';
 import type { Replacement } from '../replace-method.ts';

@@ -3,7 +3,7 @@ import { save, type Bowl, type Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isOwnDevice, personOf, type People } from '../../base/own-devices.ts';
 import type { Whos } from '../config.ts';
-import { HearTellPeerPolicy } from '../core/hear-tell-peer-policy.ts';
+import { selected } from '../core/hear-tell-peer-policy.ts';
 import { digestOf } from './stored-calls.ts';
 
 const AUDIENCES = '/object/audience/';
@@ -32,10 +32,4 @@ export function inAudience(key: string, peer: PeerId, bowl: People & Pick<Bowl, 
   const [rule, people] = (bowl.saved.get(AUDIENCES + key) ?? ['only', []]) as Audience;
   const isListed = people.includes(peer) || people.includes(personOf(peer, bowl));
   return isListed === (rule === 'only') || isOwnDevice(peer, bowl);
-}
-
-/** The pals that a value of `hear` or `tell` selects now. */
-export function selected(tell: Whos, { our, trust }: People): readonly PeerId[] {
-  const policy = HearTellPeerPolicy.current(our, trust);
-  return policy.everybody().filter((peer) => policy.mayTell(tell, peer));
 }

@@ -1,6 +1,6 @@
 /** Collects the calls whose methods threw, for one `call-failed` event. */
 import type { Effect, FailedCall } from '../../base/agent.ts';
-import { errorOf, failure } from './object-events.ts';
+import { errorOf, failure } from '../effects/event-effects.ts';
 import type { CallReader, OrderedCall } from './replica-log.ts';
 
 /** An event lists this many of this device's newest failed calls, and as many of the others (our choice). */

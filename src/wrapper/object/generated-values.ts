@@ -9,7 +9,7 @@ import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { MAX_DEPTH } from '../../marks/payload-cbor-constants.ts';
 import { isPlain } from '../../marks/payload-cbor-encoder.ts';
 import { validate, type Schema } from '../../marks/schema-validation.ts';
-import { eventEffect } from './object-events.ts';
+import { eventEffect } from '../effects/event-effects.ts';
 import type { CheckedObject } from './options.ts';
 
 export class GeneratedValues {

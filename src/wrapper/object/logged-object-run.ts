@@ -2,7 +2,7 @@
 import type { Bowl, Effect, Effects, MarkedData, ObjectExchange, Sign, Wire } from '../../base/agent.ts';
 import { CATCH_UP_WIRE } from '../../marks/reserved-paths.ts';
 import type { GossipEffect, Input } from '../core/inputs-and-effects.ts';
-import type { Wrapped } from '../event-handlers-for-group-apps.ts';
+import type { Wrapped } from '../wrapped-run.ts';
 import { GossipRun } from '../gossip-run.ts';
 import type { Body, ShownData } from '../rumor/decode-body.ts';
 import type { ReceivedRumor } from '../rumor/rumor-validator.ts';
@@ -11,13 +11,14 @@ import { QUARANTINE_KEYS } from '../saved/reserved-names.ts';
 import { callLogOf } from './call-log.ts';
 import { CURSOR, RESUME } from './catch-up-pokes.ts';
 import { CatchUp } from './catch-up.ts';
+import { hooksOf } from './hooks-of.ts';
 import type { CheckedObject } from './options.ts';
 
 export class LoggedObjectRun extends GossipRun {
   readonly #catchUp: CatchUp;
 
-  constructor({ inner, code }: Wrapped, object: CheckedObject, exchange: ObjectExchange, bowl: Bowl) {
-    super(inner, code, bowl, object);
+  constructor({ inner, code }: Wrapped<unknown>, object: CheckedObject, exchange: ObjectExchange, bowl: Bowl) {
+    super(inner, code, bowl, hooksOf(object, bowl));
     this.#catchUp = new CatchUp(callLogOf(bowl, object), this.core, exchange, code, bowl);
   }
 

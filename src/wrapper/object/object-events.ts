@@ -1,32 +1,13 @@
-/** The effects that tell an app's `events$` what went wrong in its object. */
-import type { AgentEvent, Bowl, Effect, Wire } from '../../base/agent.ts';
-
-export function eventEffect(event: AgentEvent): Effect {
-  return { type: 'report', report: { type: 'event', event } };
-}
-
-export function failure(name: string, thrown: unknown, details?: Partial<AgentEvent>): Effect {
-  const error = errorOf(thrown);
-  return eventEffect({ name, reason: error.message, error, count: 1, ...details });
-}
+/** The events that only an object has. */
+import type { Bowl, Effect, Wire } from '../../base/agent.ts';
+import { eventEffect } from '../effects/event-effects.ts';
 
 export function outdated(method: string): Effect {
   const reason = 'this version of the app cannot read a call that another version has made, so update the app';
   return eventEffect({ name: 'outdated', reason, method });
 }
 
-export function notForwarded(method: string): Effect {
-  const reason = 'not forwarded, since `accept` could not judge a mark that the app did not know yet';
-  return eventEffect({ name: 'dropped', value: 'not-forwarded', method, reason, count: 1 });
-}
-
 /** Queues an event of the object's own agent. */
 export function laterOn(wire: Wire, { our }: Bowl, data: unknown = null): Effect {
   return { type: 'deliver', wire, sign: { type: 'fact', mark: 'later', data }, src: our, bytes: 0 };
-}
-
-export function errorOf(thrown: unknown): Error {
-  return thrown instanceof Error
-    ? thrown
-    : new Error('The object threw something else than an Error.', { cause: thrown });
 }

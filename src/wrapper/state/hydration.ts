@@ -1,7 +1,7 @@
 /** Zustand's `persist`, whose stored copy must never count as an edit. */
 import { nextTurn } from '#platform';
 import { HearsayError } from '../../base/errors.ts';
-import { errorOf } from '../object/object-events.ts';
+import { errorOf } from '../effects/event-effects.ts';
 
 type Merge = (persisted: unknown, current: object) => object;
 

@@ -2,7 +2,7 @@
 import { assert, expect, HearsayError } from '../../base/errors.ts';
 import type { Schema } from '../../marks/schema-validation.ts';
 import { build, hash, Invalid, isBranch, kindOf, need, textOf, type Member } from '../layer/values.ts';
-import { errorOf } from '../object/object-events.ts';
+import { errorOf } from '../effects/event-effects.ts';
 import { graft, lastingIdOf, type Grafted } from './graft.ts';
 import { checkSchemas, StateSchemas } from './state-schemas.ts';
 import { valueOf, type TreeNode } from './tree-node.ts';

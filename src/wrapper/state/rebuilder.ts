@@ -8,7 +8,7 @@ import { link, pathTo } from '../layer/change-log.ts';
 import type { ReplicaPort } from '../layer/replica.ts';
 import { atOnce, inSlices, type Work } from '../layer/slices.ts';
 import { textOf } from '../layer/values.ts';
-import { errorOf } from '../object/object-events.ts';
+import { errorOf } from '../effects/event-effects.ts';
 import { decodeState, encodeState } from '../object/snapshot-codec.ts';
 import { CHANGE_FORMAT, versionOf } from './changes.ts';
 import type { Grafted } from './graft.ts';

@@ -1,6 +1,6 @@
 /** A class with a rule, whose method changes it before it throws. */
 import * as z from 'zod';
-import { args } from '../../../src/wrapper/in-place/args.ts';
+import { args } from '../../../src/wrapper/args.ts';
 
 export class Hall {
   seats = new Map<number, string>();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { args } from '../../../src/wrapper/in-place/args.ts';
+import { args } from '../../../src/wrapper/args.ts';
 import { inPlaceForm } from '../../../src/wrapper/in-place/in-place-form.ts';
 import type { InPlaceRules } from '../../../src/wrapper/in-place/in-place-replica.ts';
 import { Disk, exchange, OfflineDevice } from '../layer/offline-device.ts';

@@ -1,12 +1,11 @@
-/** The hook through which the node runs a wrapped app in a group, instead of gossiping it among friends. */
+/** One run of a wrapped app, among friends or in a group. Types only. */
 import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../base/agent.ts';
 import type { GossipConfig } from './config.ts';
 import type { StaticSettings } from './effects/route-effects.ts';
-import type { CheckedObject } from './object/options.ts';
 
 /**
  * The event handlers of a wrapped app, from a start to the next stop or restart. `GossipRun` implements them for gossip
- * among friends, and the node for an app in a group.
+ * among friends, and a runner for an app in a group.
  */
 export interface WrappedRun {
   /** Missing in a group, whose config cannot change. */
@@ -22,14 +21,14 @@ export interface WrappedRun {
 }
 
 /** The arguments of `withGossip`, after validation. */
-export interface Wrapped {
+export interface Wrapped<Target> {
   readonly inner: Agent;
   readonly code: StaticSettings;
   /** Set if `withGossip` wraps an object. `inner` is then the agent that was generated for it. */
-  readonly target: CheckedObject | undefined;
+  readonly target: Target | undefined;
 }
 
 /** The bowl of an app in a group. Its `beginRun` takes the place of a new `GossipRun`. */
-export interface GroupBowl extends Bowl {
-  readonly beginRun?: (wrapped: Wrapped) => WrappedRun;
+export interface GroupBowl<Target> extends Bowl {
+  readonly beginRun?: (wrapped: Wrapped<Target>) => WrappedRun;
 }

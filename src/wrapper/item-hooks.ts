@@ -1,9 +1,9 @@
 /** The calls of `GossipRun` into the code of items, which only an app with a keyed mark loads. Types only. */
-import type { Bowl, Effect, FactEffect } from '../../base/agent.ts';
-import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { GossipEffect, Input } from '../core/inputs-and-effects.ts';
-import type { NewMessage } from '../effects/backpressure.ts';
-import type { Body, Carried, Codecs } from '../rumor/decode-body.ts';
+import type { Bowl, Effect, FactEffect } from '../base/agent.ts';
+import type { PeerId, RumorId } from '../base/ids.ts';
+import type { GossipEffect, Input } from './core/inputs-and-effects.ts';
+import type { NewMessage } from './effects/backpressure.ts';
+import type { Body, Carried, Codecs } from './rumor/decode-body.ts';
 
 /** A command that has passed all checks, and so cannot fail. */
 export interface CheckedCommand {
