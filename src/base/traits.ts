@@ -2,7 +2,7 @@
  * What `withGossip` and the pals agent tell the host about an agent. No member is optional, so a new trait does not
  * compile until each kind of agent has a value for it. wrapper-host.ts has the other direction.
  */
-import type { Agent, Bowl, Mark, MarkedData } from './agent.ts';
+import type { Agent, Bowl, Mark, MarkedData, WrappedObject } from './agent.ts';
 
 export interface Traits {
   /** Loads the code that the agent needs on demand. The host awaits it before the first event. */
@@ -27,6 +27,8 @@ export interface Traits {
   readonly snapshot: ((message: MarkedData) => unknown) | undefined;
   /** The `AgentParts` of the forms `events` and `marks`. */
   readonly parts: object | undefined;
+  /** Set for a store or a class. */
+  readonly wrapped: WrappedObject | undefined;
   /** The user's agent has `onWatch`, which may offer a message again. */
   readonly answersWatches: boolean;
   /** It has no `onAgent`, so messages reach the app only through `received$`. */
@@ -54,18 +56,27 @@ export const PLAIN_TRAITS: Traits = {
   awaitsDeliveries: false,
   snapshot: undefined,
   parts: undefined,
+  wrapped: undefined,
   answersWatches: false,
   isHandlerless: false,
   noteCall: () => undefined,
   changesReaders: () => false,
 };
 
+/** The only reader of the public field `wrapped`. It decides, since an app's wrapper may copy or replace it alone. */
 export function traitsOf(agent: Agent): Traits {
   // An app's own agent may have a field of this name.
-  const { traits } = agent as Partial<AgentWithTraits>;
-  return typeof traits?.loadCode === 'function' ? traits : PLAIN_TRAITS;
+  const { traits, wrapped } = agent as Partial<AgentWithTraits>;
+  const own = typeof traits?.loadCode === 'function' ? traits : PLAIN_TRAITS;
+  return own.wrapped === wrapped ? own : { ...own, wrapped };
+}
+
+/** False if a wrapper around `withGossip` has dropped the field `traits`. */
+export function isFromWithGossip({ loadCode }: Traits): boolean {
+  return loadCode !== PLAIN_TRAITS.loadCode;
 }
 
 export function withTraits(agent: Agent, changes: Partial<Traits>): AgentWithTraits {
-  return { ...agent, traits: { ...traitsOf(agent), ...changes } };
+  const traits = { ...traitsOf(agent), ...changes };
+  return { ...agent, traits, ...(traits.wrapped && { wrapped: traits.wrapped }) };
 }

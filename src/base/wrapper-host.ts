@@ -24,6 +24,8 @@ export interface WrapperHost {
   readonly addressBook: AddressBook;
   /** The node's clock, for use between events. Without a node, only `bowl.now` tells the time. */
   readonly clock: Clock | undefined;
+  /** Set in a group, where it begins a run in place of `GossipRun`. The wrapper's `BeginRun` has the exact type. */
+  readonly beginRun: ((wrapped: never) => object) | undefined;
   /** The bytes that count against `limits.maxLogBytes`. */
   logBytes(): number;
   /** The exchange of a wrapped object among friends. */
@@ -63,6 +65,7 @@ export const NO_HOST: WrapperHost = {
   network: '',
   addressBook: OPEN_BOOK,
   clock: undefined,
+  beginRun: undefined,
   logBytes: () => 0,
   exchange: () => undefined,
   commit: () => undefined,

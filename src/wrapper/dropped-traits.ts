@@ -1,6 +1,6 @@
 /** Notices a wrapper around `withGossip` that has copied only some fields of its agent, and left out the traits. */
 import type { Agent, Bowl, Effects } from '../base/agent.ts';
-import { PLAIN_TRAITS, traitsOf, type Traits } from '../base/traits.ts';
+import { isFromWithGossip, traitsOf, type Traits } from '../base/traits.ts';
 import { hostOf, NO_HOST } from '../base/wrapper-host.ts';
 import { mapEffects } from './effects/transform-handler-effects.ts';
 import { fieldsMissing } from './inner-agent.ts';
@@ -11,7 +11,7 @@ export function checkingTraits(agent: Agent): Agent {
   if (!needsHost(traitsOf(agent))) return agent;
   const start = (handler: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
     const [effects, host] = [agent[handler]?.(bowl), hostOf(bowl)];
-    if (host === NO_HOST || host.traits !== PLAIN_TRAITS) return effects;
+    if (host === NO_HOST || isFromWithGossip(host.traits)) return effects;
     const report = failure('failed', fieldsMissing(`\`${bowl.agent}\``));
     return mapEffects(
       effects,

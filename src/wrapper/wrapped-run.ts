@@ -28,7 +28,5 @@ export interface Wrapped<Target> {
   readonly target: Target | undefined;
 }
 
-/** The bowl of an app in a group. Its `beginRun` takes the place of a new `GossipRun`. */
-export interface GroupBowl<Target> extends Bowl {
-  readonly beginRun?: (wrapped: Wrapped<Target>) => WrappedRun;
-}
+/** `WrapperHost.beginRun`. */
+export type BeginRun<Target> = (wrapped: Wrapped<Target>) => WrappedRun;

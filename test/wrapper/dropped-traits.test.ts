@@ -49,6 +49,23 @@ test('a wrapper that drops nothing which the agent needs is not reported', async
   expect(await eventsAtStart(publicOnly(withGossip({ onAgent() {} }, { marks })))).toEqual([]);
 });
 
+test('a wrapper that keeps the public field `wrapped`, and no traits, keeps the calls of its object', async () => {
+  const { nodes, people, settle } = await row(2);
+  const lists = nodes.map(() => new Set<string>());
+  const apps = await people.until(
+    Promise.all(
+      nodes.map((node, at) => {
+        const list = lists[at]!;
+        const agent = withGossip(list, { methods: { add: String }, reset: () => list.clear() });
+        return node.run('list', publicOnly(agent) as typeof agent);
+      }),
+    ),
+  );
+  await people.until(apps[0]!.call.add('tea'));
+  await settle();
+  expect(lists).toEqual([new Set(['tea']), new Set(['tea'])]);
+});
+
 test("an app's own agent may have a field `traits`", async () => {
   expect(await eventsAtStart({ traits: ['brave'] } as Agent)).toEqual([]);
 });

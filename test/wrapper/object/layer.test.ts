@@ -30,7 +30,7 @@ function layered(changes: Partial<Layer> = {}) {
   };
   const { agent, marks, wrapped } = objectAgent(target);
   return Object.assign(seen, {
-    agent: { ...wrap(agent, marks, { hops: 2 }, target), wrapped } as GossipObject<object>,
+    agent: wrap(agent, marks, { hops: 2 }, { target, wrapped }) as GossipObject<object>,
   });
 }
 
