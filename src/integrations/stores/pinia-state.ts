@@ -2,7 +2,7 @@
 import { expectMethods } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
 import { kindOf } from '../../wrapper/layer/values.ts';
-import { identityOf } from '../../wrapper/state/matching.ts';
+import { identityOf } from '../../wrapper/state/identity-of.ts';
 import type { StateAccess } from '../../wrapper/state/shared-store.ts';
 import { Selection, setIgnored, valueAt, type Data, type Fields } from './selection.ts';
 

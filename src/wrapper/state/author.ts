@@ -1,6 +1,7 @@
 /** A session remembers its own edits, so that the next ones continue them. */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { inputOf, notePlace, type Input } from './carets.ts';
+import { inputOf, type Input } from './last-input.ts';
+import { notePlace } from './carets.ts';
 import { mergedText, replacement, textEdits, type TextEdit } from './text-diff.ts';
 import { addSpan, type Anchor, type Span } from './text-ids.ts';
 import { idsOf, type TreeNode } from './tree-node.ts';

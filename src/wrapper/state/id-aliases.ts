@@ -4,7 +4,8 @@
  */
 import { membersOf, type Key } from '../layer/values.ts';
 import { isCounted } from './counted-ids.ts';
-import { addTo, identityOf, idFieldOf } from './matching.ts';
+import { identityOf } from './identity-of.ts';
+import { addTo, idFieldOf } from './matching.ts';
 import { Rank, type TreeNode } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
 

@@ -1,7 +1,8 @@
 /** Builds a store's next value, with structural sharing: unchanged objects and function fields stay the store's own. */
 import { build, isKey, isShared, kindOf, membersOf, type Member } from '../layer/values.ts';
 import { isSame } from './comparison.ts';
-import { identityOf, middleOf, pairEdited, pairsOf } from './matching.ts';
+import { identityOf } from './identity-of.ts';
+import { middleOf, pairEdited, pairsOf } from './matching.ts';
 import { pathOf, Rank, valueOf, type TreeNode } from './tree-node.ts';
 import { MAX_CHANGE_WORK } from './tree.ts';
 

@@ -1,7 +1,8 @@
 /** Pairs the items of a list that its app has numbered anew. By their ids, each would overwrite its neighbour. */
 import { membersOf, type Key } from '../layer/values.ts';
 import { isCounted } from './counted-ids.ts';
-import { addTo, ID_FIELDS, identityOf, labelOf, pairsOf, type Middle } from './matching.ts';
+import { ID_FIELDS, identityOf } from './identity-of.ts';
+import { addTo, labelOf, pairsOf, type Middle } from './matching.ts';
 import { valueOf, type TreeNode } from './tree-node.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** An adapter that is given names reads `initial` from the store, which may have read its user's data into it. */
 import { build, isBranch, kindOf, membersOf, type Member } from '../layer/values.ts';
-import { identityOf } from './matching.ts';
+import { identityOf } from './identity-of.ts';
 
 /**
  * `initial` without the items that may be a user's own. The cells of a game board or a tuple stay, unless they have

@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { seededRandom } from '../../../src/base/random.ts';
-import { followInputs, shiftedIndex } from '../../../src/wrapper/state/carets.ts';
+import { followInputs } from '../../../src/wrapper/state/last-input.ts';
+import { shiftedIndex } from '../../../src/wrapper/state/carets.ts';
 import { applyChange, defaultsFor } from '../../../src/wrapper/state/changes.ts';
 import { mergedText, textEdits } from '../../../src/wrapper/state/text-diff.ts';
 import { decodeTree, encodeTree } from '../../../src/wrapper/state/tree-codec.ts';

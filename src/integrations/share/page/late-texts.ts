@@ -2,7 +2,7 @@
 import type { PastChange } from '../../../wrapper/layer/state-history.ts';
 import { idOf, isBranch, kindOf, membersOf, textOf, type Member } from '../../../wrapper/layer/values.ts';
 import { isCounted } from '../../../wrapper/state/counted-ids.ts';
-import { ID_FIELDS } from '../../../wrapper/state/matching.ts';
+import { ID_FIELDS } from '../../../wrapper/state/identity-of.ts';
 
 /** An object's own values, or one value of a list. */
 interface Part {

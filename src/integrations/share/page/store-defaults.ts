@@ -3,7 +3,7 @@
  * which may have loaded the shared data into it. So the page notes `initial` while the app has stored nothing yet.
  */
 import { build, decode, encode, isBranch, kindOf, membersOf } from '../../../wrapper/layer/values.ts';
-import { ID_FIELDS, identityOf } from '../../../wrapper/state/matching.ts';
+import { ID_FIELDS, identityOf } from '../../../wrapper/state/identity-of.ts';
 import { withoutItems } from '../../../wrapper/state/without-items.ts';
 import { PageMemory } from './page-memory.ts';
 
