@@ -1,7 +1,7 @@
 /** Imports a simulation with one line of the sources changed, to see whether the simulation notices. */
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach } from '@jest/globals';
 
@@ -33,15 +33,21 @@ export async function mutantOf<Simulation>(
 ): Promise<Simulation> {
   const copy = mkdtempSync(join(tmpdir(), 'hearsay-mutant-'));
   copies.push(copy);
-  mkdirSync(join(copy, 'src'));
   mkdirSync(join(copy, dirname(simulation)), { recursive: true });
-  for (const name of ['node_modules', 'package.json', ...readdirSync(join(ROOT, 'src')).map((each) => `src/${each}`)])
-    if (name !== `src/${folder}`) symlinkSync(join(ROOT, name), join(copy, name));
+  for (let path = `src/${folder}`; path !== 'src'; path = dirname(path)) linkSiblings(path, copy);
+  for (const name of ['node_modules', 'package.json']) symlinkSync(join(ROOT, name), join(copy, name));
   for (const part of [simulation, ...helpers, `src/${folder}`])
     cpSync(join(ROOT, part), join(copy, part), { recursive: true });
   for (let change: Mutation | undefined = mutation; change !== undefined; change = change.also)
     apply(change, folder, join(copy, 'src', folder, change.file));
   return (await import(pathToFileURL(join(copy, simulation)).href)) as Simulation;
+}
+
+function linkSiblings(path: string, copy: string): void {
+  const parent = dirname(path);
+  mkdirSync(join(copy, parent), { recursive: true });
+  for (const name of readdirSync(join(ROOT, parent)))
+    if (name !== basename(path)) symlinkSync(join(ROOT, parent, name), join(copy, parent, name));
 }
 
 function apply({ file, code, changed = '' }: Mutation, folder: string, path: string): void {
