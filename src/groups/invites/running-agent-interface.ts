@@ -1,6 +1,6 @@
 /**
- * The interface through which the code in `src/groups` calls its own agents once the node has started them, such as the
- * agent that saves the list of this node's groups.
+ * The interface through which groups call their own agents once the node has started them, such as the agent that
+ * saves the list of this node's groups.
  */
 import type { Observable } from 'rxjs';
 import type { AgentEvent, MarkedData } from '../../base/agent.ts';

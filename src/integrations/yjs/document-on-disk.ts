@@ -1,6 +1,6 @@
 /**
- * Persists one Yjs document as a hash-linked log of updates (src/groups/keepers/client/chain-format.ts), and compacts
- * the log into a snapshot.
+ * Persists one Yjs document as a hash-linked log of updates, and compacts the log into a snapshot. The format is that
+ * of src/groups/keepers/client/chain-format.ts.
  */
 import type * as Y from 'yjs';
 import type { HearsayError } from '../../base/errors.ts';

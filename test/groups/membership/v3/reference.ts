@@ -1,7 +1,8 @@
 /**
  * A second implementation of the membership rules of group protocol v3, written from the specification
- * (docs/protocol/membership.md) without reading src/groups. It follows the page sentence by sentence, and is literal
- * rather than fast. Change it only to follow a change of the page: its job is to show that the page is enough.
+ * (docs/protocol/membership.md) without reading src/groups. It follows the page sentence by sentence,
+ * and is literal rather than fast. Change it only to follow a change of the page: its job is to show that the page is
+ * enough.
  */
 import { MESSAGES, type Outcome } from './outcome.ts';
 import { statementIn, type Rule, type Statement } from './reference-statements.ts';
