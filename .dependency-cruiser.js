@@ -9,7 +9,7 @@ const modules = Array.from(text.matchAll(/^\| `src\/([\w/-]+)` \|[^|]*\|([^|]*)\
   module,
   Array.from(imports.matchAll(/`([\w/-]+)`/g), ([, folder]) => folder),
 ]);
-/** The folders and files of `src/groups`, by tier, from the top down. */
+/** The folders and files of `src/extensions/groups`, by tier, from the top down. */
 const tiers = Array.from(text.matchAll(/^\| \d\. [^|]*\|([^|]*)\|$/gm), ([, parts]) =>
   Array.from(parts.matchAll(/`([\w.-]+)`/g), ([, part]) => part),
 );
@@ -17,7 +17,7 @@ if ([layers, modules, tiers].some((table) => table.length === 0))
   throw new Error('ARCHITECTURE.md lacks a table under "Layers".');
 
 const within = (folders) => `^src/(${folders.join('|')})/`;
-const inGroups = (parts) => `^src/groups/(${parts.join('|')})(/|$)`;
+const inGroups = (parts) => `^src/extensions/groups/(${parts.join('|')})(/|$)`;
 /** A module within another has its own row. */
 const modulesIn = (outer) => modules.map(([module]) => module).filter((module) => module.startsWith(`${outer}/`));
 const importsOnly = (name, folder, allowed, exempt = []) => ({
@@ -44,14 +44,14 @@ export default {
     {
       name: 'outside-the-tiers',
       severity: 'error',
-      from: { path: '^src/groups/', pathNot: inGroups(tiers.flat()) },
+      from: { path: '^src/extensions/groups/', pathNot: inGroups(tiers.flat()) },
       to: {},
     },
     ...tiers.map((tier, at) => ({
       name: `upward-from-tier-${tiers.length - at}`,
       severity: 'error',
       from: { path: inGroups(tier) },
-      to: { path: '^src/groups/', pathNot: inGroups(tiers.slice(at).flat()) },
+      to: { path: '^src/extensions/groups/', pathNot: inGroups(tiers.slice(at).flat()) },
     })),
   ],
   options: {

@@ -17,7 +17,7 @@ if (first === undefined || Number(last) < Number(first) || !/^\d+$/.test(values.
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { outputFiles } = await build({
-  entryPoints: [`${root}test/groups/membership/v3/agreement.ts`],
+  entryPoints: [`${root}test/extensions/groups/membership/v3/agreement.ts`],
   bundle: true,
   packages: 'external',
   platform: 'node',

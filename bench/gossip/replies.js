@@ -23,7 +23,12 @@ const { values: flags } = parseArgs({
 const below = dice(Number(flags.seed));
 const random = () => (1 + below(2 ** 30)) / 2 ** 30;
 const paths = ['index', 'node/node-core', 'base/random', 'base/util/lazy-import', 'base/util/public-api-facade'];
-paths.push('node/node', 'outbox/push/push-registrar', 'tools/sim/apps/virtual-time', 'tools/sim/apps/simulated-links');
+paths.push(
+  'node/node',
+  'extensions/outbox/push/push-registrar',
+  'tools/sim/apps/virtual-time',
+  'tools/sim/apps/simulated-links',
+);
 const code = Object.assign({}, ...(await Promise.all(paths.map(built))));
 await code.loadAll();
 

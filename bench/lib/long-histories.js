@@ -7,11 +7,11 @@ import { BACKSPACE, keysOf, KEYS_A_DAY, KEY_GAP_MS, pressed } from './typist.js'
 /** @import { HearsayNode } from 'hearsay' */
 /** @typedef {typeof import('hearsay')} Hearsay */
 
-const { changeText, defaultsFor, STATE_MARK } = await built('wrapper/state/changes');
-const { coalesce } = await built('wrapper/state/coalesce');
-const { addressOf, Rank } = await built('wrapper/state/tree-node');
-const { Tree } = await built('wrapper/state/tree');
-const { encode, hash } = await built('wrapper/layer/values');
+const { changeText, defaultsFor, STATE_MARK } = await built('extensions/replicas/state/changes');
+const { coalesce } = await built('extensions/replicas/state/coalesce');
+const { addressOf, Rank } = await built('extensions/replicas/state/tree-node');
+const { Tree } = await built('extensions/replicas/state/tree');
+const { encode, hash } = await built('extensions/replicas/layer/values');
 
 const KEYS_A_CHANGE = 30_000 / KEY_GAP_MS;
 const CARDS = addressOf(addressOf('', 'state'), 'cards');

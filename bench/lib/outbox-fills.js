@@ -4,7 +4,7 @@ import { MemoryLevel } from 'memory-level';
 import { built } from './built.js';
 import { SEED } from './relay-user.js';
 
-const { outboxIdOf } = await built('keepers/outbox-wire');
+const { outboxIdOf } = await built('extensions/keepers/outbox-wire');
 const { encodePayload } = await built('marks/payload-cbor-codec');
 const { startRelayNode } = await built('node/relay-node');
 const { PostgresDatabase } = await built('tools/cli/relay/postgres/postgres-database');

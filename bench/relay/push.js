@@ -24,7 +24,7 @@ import { SEED } from '../lib/relay-user.js';
 import { spread } from '../lib/statistics.js';
 
 const { implementationOf } = await built('base/util/public-api-facade');
-const { PushRegistrar } = await built('outbox/push/push-registrar');
+const { PushRegistrar } = await built('extensions/outbox/push/push-registrar');
 
 const [TURNS, VISITS] = [5, 16];
 const { values: flags } = parseArgs({ options: { postgres: { type: 'boolean' } } });

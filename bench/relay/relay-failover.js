@@ -24,10 +24,10 @@ import { startRoundRobin } from '../lib/round-robin.js';
 const internal = (path) => import(`../../dist/${path}.js`);
 /** @type {typeof import('../../src/base/util/public-api-facade.ts')} */
 const { implementationOf } = await internal('base/util/public-api-facade');
-/** @type {typeof import('../../src/keepers/keeper-store-client.ts')} */
-const { KeeperStoreClient } = await internal('keepers/keeper-store-client');
-/** @type {typeof import('../../src/keepers/server/item-hash.ts')} */
-const { hashOfItem } = await internal('keepers/server/item-hash');
+/** @type {typeof import('../../src/extensions/keepers/keeper-store-client.ts')} */
+const { KeeperStoreClient } = await internal('extensions/keepers/keeper-store-client');
+/** @type {typeof import('../../src/extensions/keepers/server/item-hash.ts')} */
+const { hashOfItem } = await internal('extensions/keepers/server/item-hash');
 /** @type {typeof import('../../src/runtime/host/broadcast-registry.ts')} */
 const { topicOf } = await internal('runtime/host/broadcast-registry');
 

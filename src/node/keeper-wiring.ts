@@ -2,14 +2,14 @@
 import { isCodeLocal } from '#platform';
 import type { PeerId } from '../base/ids.ts';
 import { lazily } from '../base/util/lazy-import.ts';
-import type { KeeperRegistry } from '../groups/keepers/client/keeper-registry.ts';
-import type { MemberHostedStores } from '../keepers/server/member-hosted-stores.ts';
-import { KEEPER, MEMBERS } from '../keepers/wire.ts';
+import type { KeeperRegistry } from '../extensions/groups/keepers/client/keeper-registry.ts';
+import type { MemberHostedStores } from '../extensions/keepers/server/member-hosted-stores.ts';
+import { KEEPER, MEMBERS } from '../extensions/keepers/wire.ts';
 import type { CorePort } from './groups-part.ts';
 import { followNamedKeepers } from './named-keepers.ts';
 import type { KeeperHosting, RunningKeeper } from './open-keeper-chunk.ts';
 
-const loadKeeper = /* @__PURE__ */ lazily(() => import('../keepers/server/keeper-database-adapter.ts'));
+const loadKeeper = /* @__PURE__ */ lazily(() => import('../extensions/keepers/server/keeper-database-adapter.ts'));
 const importOpenKeeper = () => import('./open-keeper-chunk.ts');
 /** A page would prefetch a chunk that `lazily` knows, and hardly any page needs this one. */
 const loadOpenKeeper = isCodeLocal ? /* @__PURE__ */ lazily(importOpenKeeper) : importOpenKeeper;

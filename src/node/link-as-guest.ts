@@ -4,8 +4,8 @@
  * who admitted it.
  */
 import type { Observable, Subscription } from 'rxjs';
-import { topicOf as topicOfGroup } from '../groups/keys/group-credentials.ts';
-import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
+import { topicOf as topicOfGroup } from '../extensions/groups/keys/group-credentials.ts';
+import type { SavedGroup } from '../extensions/groups/invites/group-registry-agent.ts';
 import { topicOf } from '../runtime/host/broadcast-registry.ts';
 import type { NodeEvent } from '../network/peers/node-events.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';

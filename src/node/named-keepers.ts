@@ -1,6 +1,6 @@
 /** Implements the option `keepers`: finds the peer at each of its addresses, and offers it to the node's groups. */
 import { isPeerId, type PeerId } from '../base/ids.ts';
-import type { KeeperRegistry } from '../groups/keepers/client/keeper-registry.ts';
+import type { KeeperRegistry } from '../extensions/groups/keepers/client/keeper-registry.ts';
 import { dataIn, encodePayload } from '../marks/payload-cbor-codec.ts';
 import type { NodeEvents } from '../network/peers/node-events.ts';
 import type { Store } from '../store/store.ts';

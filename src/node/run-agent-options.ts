@@ -1,6 +1,6 @@
 /** The arguments of `node.run`, and their checks. */
 import { expect, HearsayError } from '../base/errors.ts';
-import type { Group } from '../groups/group-types.ts';
+import type { Group } from '../extensions/groups/group-types.ts';
 import type { StatusSource } from './status/status-stream.ts';
 
 /** The options of `node.run`. Any other is refused. @beta */

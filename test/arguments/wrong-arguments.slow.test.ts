@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import { firstValueFrom, isObservable } from 'rxjs';
 import { HearsayError } from '../../src/index.ts';
-import { Friends, people } from '../groups/support/friends.ts';
+import { Friends, people } from '../extensions/groups/support/friends.ts';
 import { methodsOf, wrongCalls } from './parameters.ts';
 import { ENTRY_POINTS, OBJECTS, type Method, type World } from './subjects.ts';
 

@@ -53,7 +53,7 @@ const LATE_CLAIM = `{
 }`;
 
 async function worker(): Promise<string> {
-  const entryPoints = [`${ROOT}src/groups/files/streaming/video-service-worker.ts`];
+  const entryPoints = [`${ROOT}src/extensions/groups/files/streaming/video-service-worker.ts`];
   const { outputFiles } = await build({ entryPoints, bundle: true, format: 'iife', write: false });
   return outputFiles[0]!.text + LATE_CLAIM;
 }

@@ -3,7 +3,7 @@ import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { seededRandom } from '../../src/base/random.ts';
 import { createNode, handlers, withGossip, wsTransport, type HearsayNode, type TabGossipApp } from '../../src/index.ts';
-import { ORPHAN_MS } from '../../src/node/tabs/action-queue.ts';
+import { ORPHAN_MS } from '../../src/extensions/tabs/action-queue.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { until } from '../support/until.ts';
 import { findChromium, openBrowser, type Tab } from './chromium.ts';

@@ -5,8 +5,8 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { HearsayError } from '../../src/index.ts';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
-import { Family, type Storage } from '../groups/invites/personal/family.ts';
-import { notesAt, wrongBy } from '../groups/support/notes.ts';
+import { Family, type Storage } from '../extensions/groups/invites/personal/family.ts';
+import { notesAt, wrongBy } from '../extensions/groups/support/notes.ts';
 import '../support/cheap-scrypt.ts';
 import { pause, until } from '../support/until.ts';
 import { findChromium, type Tab } from './chromium.ts';

@@ -6,7 +6,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { filter, firstValueFrom, interval, merge, timer } from 'rxjs';
 import * as z from 'zod';
-import type { Group } from '../../src/groups/group-types.ts';
+import type { Group } from '../../src/extensions/groups/group-types.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import type { NodeLimits } from '../../src/base/limits.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { lostTexts } from '../../src/integrations/share/page/lost-texts.ts';
 import { LostWords } from '../../src/integrations/share/page/lost-words.ts';
-import { merged, StoreDevice, type Options } from '../wrapper/state/store-device.ts';
+import { merged, StoreDevice, type Options } from '../extensions/replicas/state/store-device.ts';
 
 const EMPTY = { cards: [] };
 

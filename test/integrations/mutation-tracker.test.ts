@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { MutationTracker } from '../../src/integrations/mutation-tracker.ts';
-import { List } from '../wrapper/object/shared.ts';
+import { List } from '../extensions/replicas/object/shared.ts';
 
 test('a mutation renews each container on its path once, and no other', () => {
   const [tracker, card] = [new MutationTracker(), { likes: 0 }];

@@ -3,7 +3,7 @@ import { act, createElement, type ReactElement } from 'react';
 import * as Y from 'yjs';
 import type { Group } from '../../src/index.ts';
 import { useGroup, useShared, type SharedValue } from '../../src/integrations/react.ts';
-import { Friends, history } from '../groups/support/friends.ts';
+import { Friends, history } from '../extensions/groups/support/friends.ts';
 import { render } from '../support/react-page.ts';
 
 function Chat({ group }: { readonly group: Group<string> }): ReactElement {

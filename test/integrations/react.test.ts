@@ -9,7 +9,7 @@ import { defineMarks, withGossip } from '../../src/index.ts';
 import { useApp, useItems, useShared, useStatus } from '../../src/integrations/react.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
 import { render } from '../support/react-page.ts';
-import { List } from '../wrapper/object/shared.ts';
+import { List } from '../extensions/replicas/object/shared.ts';
 
 test('`useApp` shows our calls and those of a friend, although each read makes a new array', async () => {
   const network = new TestNetwork();

@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import { from, Subject } from 'rxjs';
 import type { AgentEvent } from '../../src/base/agent.ts';
 import { revertOutcome } from '../../src/integrations/share/page/revert-outcome.ts';
-import { exchange } from '../wrapper/layer/offline-device.ts';
-import { card, StoreDevice, type Loose } from '../wrapper/state/store-device.ts';
+import { exchange } from '../extensions/replicas/layer/offline-device.ts';
+import { card, StoreDevice, type Loose } from '../extensions/replicas/state/store-device.ts';
 
 const EMPTY = { cards: [] };
 const migrations = [{ up: (data: Loose) => ({ ...data, tags: [] }) }];

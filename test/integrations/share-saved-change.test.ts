@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { standingIn } from '../../src/integrations/share/page/page-people.ts';
 import { basisOf, fateOf, type MemberChange } from '../../src/integrations/share/page/saved-change.ts';
-import { Family, type Storage } from '../groups/invites/personal/family.ts';
+import { Family, type Storage } from '../extensions/groups/invites/personal/family.ts';
 
 /** @returns the fate of the change, as it is at each later moment */
 function save({ board }: Storage, change: MemberChange): () => string {

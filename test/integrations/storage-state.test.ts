@@ -4,10 +4,10 @@ import type { AgentEvent } from '../../src/base/agent.ts';
 import { KeyVersions } from '../../src/integrations/share/page/key-versions.ts';
 import { storageState, type StorageState } from '../../src/integrations/stores/index.ts';
 import { hookedStorageState } from '../../src/integrations/stores/storage-state.ts';
-import type { StateRules } from '../../src/wrapper/state/shared-store.ts';
-import { stateForm } from '../../src/wrapper/state/state-form.ts';
-import { exchange, OfflineDevice } from '../wrapper/layer/offline-device.ts';
-import { StoreDevice, type Loose } from '../wrapper/state/store-device.ts';
+import type { StateRules } from '../../src/extensions/replicas/state/shared-store.ts';
+import { stateForm } from '../../src/extensions/replicas/state/state-form.ts';
+import { exchange, OfflineDevice } from '../extensions/replicas/layer/offline-device.ts';
+import { StoreDevice, type Loose } from '../extensions/replicas/state/store-device.ts';
 
 const page: Loose = globalThis;
 const ADDED = ['Storage', 'localStorage', 'sessionStorage', 'StorageEvent', 'addEventListener', 'dispatchEvent'];

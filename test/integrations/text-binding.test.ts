@@ -1,7 +1,7 @@
 /** An IME's composition is one step of undo, however long the user looks for a character. */
 import { expect, test } from '@jest/globals';
 import { TextBinding } from '../../src/integrations/stores/text-binding.ts';
-import { StoreDevice } from '../wrapper/state/store-device.ts';
+import { StoreDevice } from '../extensions/replicas/state/store-device.ts';
 
 /** A field whose edits are a second apart, and reach the replica in a microtask, as under a session. */
 function bound() {

@@ -7,7 +7,7 @@ import { createStore } from 'zustand/vanilla';
 import { withGossip, type GossipStore } from '../../src/index.ts';
 import { reduxState, zustandState } from '../../src/integrations/stores/index.ts';
 import { TestNetwork } from '../support/nodes.ts';
-import { eventsOf } from '../wrapper/object/shared.ts';
+import { eventsOf } from '../extensions/replicas/object/shared.ts';
 
 const { default: undoable } = createRequire(import.meta.url)('redux-undo') as { default: (one: Reducer) => Reducer };
 const board: Reducer = (state: unknown = { cards: [] }) => state;

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import { createNode, type Group, type HearsayNode } from '../../src/index.ts';
 import { newDir } from '../tools/cli/processes.ts';
-import { history } from '../groups/support/friends.ts';
+import { history } from '../extensions/groups/support/friends.ts';
 
 test('after a restore from a backup, nothing that was written before or after it is lost', async () => {
   const [dir, backup] = [newDir(), newDir()];

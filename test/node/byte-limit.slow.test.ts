@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks, withGossip, type Agent, type AgentEvent } from '../../src/index.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
-import { eventsOf } from '../wrapper/object/shared.ts';
+import { eventsOf } from '../extensions/replicas/object/shared.ts';
 
 const marks = defineMarks({ text: z.string() });
 const says: Agent = { onPoke: ({ data }) => marks.invent('text', data as string) };

@@ -6,7 +6,7 @@ import { BACKLOG_MS } from '../../src/base/util/unread-queue.ts';
 import { liveOf } from '../../src/node/received-backlog.ts';
 import { befriend } from '../support/nodes.ts';
 import { row } from '../wrapper/events/rooms.ts';
-import { eventsOf } from '../wrapper/object/shared.ts';
+import { eventsOf } from '../extensions/replicas/object/shared.ts';
 
 const marks = defineMarks({ note: String });
 const run = (node: HearsayNode, options: object = {}, agent: Agent = {}) =>

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../src/index.ts';
-import { Friends } from '../groups/support/friends.ts';
+import { Friends } from '../extensions/groups/support/friends.ts';
 
 test('`reach` names the running apps that keepers do not cover', async () => {
   const [[node]] = await new Friends().group('Ann', 'Bob');

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { firstValueFrom } from 'rxjs';
 import { defineMarks, withGossip } from '../../src/index.ts';
 import { checkOptions } from '../../src/node/options.ts';
-import { Friends } from '../groups/support/friends.ts';
+import { Friends } from '../extensions/groups/support/friends.ts';
 
 const marks = defineMarks({});
 const bad = (field: string): object => ({ code: 'HEARSAY_BAD_CONFIG', field });

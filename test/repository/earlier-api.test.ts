@@ -1,7 +1,7 @@
 /** A program for an earlier release finds every export and every member that it could use. */
 import { expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
-import { closedLater } from '../keepers/server/open/earlier-clients.ts';
+import { closedLater } from '../extensions/keepers/server/open/earlier-clients.ts';
 import { newDir } from '../store/keeper/embedded.ts';
 import { EIGHTH, NINTH, SEVENTH, SIXTH, TENTH, versionOf } from '../support/version.ts';
 

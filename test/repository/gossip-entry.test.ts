@@ -14,13 +14,13 @@ async function groupFilesOf(entry: string, config: string): Promise<string[]> {
     write: false,
     metafile: true,
   });
-  return Object.keys(metafile.inputs).filter((file) => file.startsWith('src/groups/'));
+  return Object.keys(metafile.inputs).filter((file) => /^src\/extensions\/(groups|devices)\//.test(file));
 }
 
 test.each(['tsconfig.json', 'config/tsconfig.browser.json'])(
   'with %s, hearsay/gossip imports nothing of groups',
   async (config) => {
     expect(await groupFilesOf('src/gossip.ts', config)).toEqual([]);
-    expect(await groupFilesOf('src/index.ts', config)).toContain('src/groups/group-chunk.ts');
+    expect(await groupFilesOf('src/index.ts', config)).toContain('src/extensions/groups/group-chunk.ts');
   },
 );

@@ -133,7 +133,14 @@ describe('reasons', () => {
   });
 
   test('every reason for refusing a peer is listed', () => {
-    const code = sources('src/network/peers', 'src/runtime/host', 'src/wrapper', 'src/pals');
+    const code = sources(
+      'src/network/peers',
+      'src/runtime/host',
+      'src/wrapper',
+      'src/extensions/items',
+      'src/extensions/replicas',
+      'src/pals',
+    );
     const refusals = [
       ...stringsPassed(code, ['answer', 'refuse', '#refuse']),
       ...stringsAssigned(code, 'refused'),

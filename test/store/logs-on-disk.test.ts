@@ -2,10 +2,10 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { ColdValues } from '../../src/store/cold-values.ts';
 import * as today from '../../src/index.ts';
-import { AppLogView } from '../../src/node/in-group/app-log-view.ts';
-import { Timed, type Device } from '../groups/support/timed.ts';
+import { AppLogView } from '../../src/extensions/in-group/app-log-view.ts';
+import { Timed, type Device } from '../extensions/groups/support/timed.ts';
 import { TestNetwork } from '../support/nodes.ts';
-import { pairIn, PLACES } from '../wrapper/object/pair.ts';
+import { pairIn, PLACES } from '../extensions/replicas/object/pair.ts';
 import { runList, texts } from './fixtures/list.ts';
 
 afterEach(() => void jest.restoreAllMocks());

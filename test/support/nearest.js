@@ -2,7 +2,7 @@
 import { secondsOf } from './durations.js';
 
 /** `src/a/b.ts` and `test/a/b.slow.test.ts` both give `['a', 'b']`. */
-const placeOf = (path) => path.replace(/^(src|test)\/|\.[^/]*$/g, '').split('/');
+const placeOf = (path) => path.replace(/^(src|test)\/(extensions\/)?|\.[^/]*$/g, '').split('/');
 
 /** 0 for a changed test or one named after the file, 1 for an importer, and then more for each folder between them. */
 function distance({ path, reached }, changed) {

@@ -11,15 +11,15 @@ const PATHS: Readonly<Record<string, readonly string[]>> = {
     'src/gossip.ts',
     'src/tools/testing',
   ],
-  Outboxes: ['src/outbox', 'src/keepers'],
-  Items: ['src/wrapper/items', 'src/marks/item-types.ts'],
-  Stores: ['src/wrapper/state', 'src/wrapper/layer', 'src/integrations/stores'],
-  Classes: ['src/wrapper/object', 'src/wrapper/in-place'],
-  'Devices and backups': ['src/groups/devices'],
-  Groups: ['src/groups', 'src/node/in-group'],
-  Pages: ['src/node/tabs', 'src/integrations/share', 'examples/board', 'examples/plain-page'],
+  Outboxes: ['src/extensions/outbox', 'src/extensions/keepers'],
+  Items: ['src/extensions/items', 'src/marks/item-types.ts'],
+  Stores: ['src/extensions/replicas/state', 'src/extensions/replicas/layer', 'src/integrations/stores'],
+  Classes: ['src/extensions/replicas/object', 'src/extensions/replicas/in-place'],
+  'Devices and backups': ['src/extensions/devices'],
+  Groups: ['src/extensions/groups', 'src/extensions/in-group'],
+  Pages: ['src/extensions/tabs', 'src/integrations/share', 'examples/board', 'examples/plain-page'],
   Integrations: ['src/integrations'],
-  'The command': ['src/tools', 'src/node/control', 'examples/relay'],
+  'The command': ['src/tools', 'src/extensions/control', 'examples/relay'],
 };
 
 /** The exports that belong to another part than their file. */

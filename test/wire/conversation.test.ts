@@ -9,7 +9,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { concat } from '../../src/base/util/concat.ts';
 import { primitives } from '../../src/base/crypto/index.ts';
-import { contextOf, type GroupCredentials } from '../../src/groups/keys/group-credentials.ts';
+import { contextOf, type GroupCredentials } from '../../src/extensions/groups/keys/group-credentials.ts';
 import {
   authorOf,
   bodyOf,
@@ -17,9 +17,9 @@ import {
   Keyring,
   signed,
   type EnvelopeUse,
-} from '../../src/groups/keys/keyring.ts';
-import { protocolOf } from '../../src/groups/protocol-versions.ts';
-import { ephemeralOf, syncMessagesOf } from '../../src/groups/messages/wire-format-codecs.ts';
+} from '../../src/extensions/groups/keys/keyring.ts';
+import { protocolOf } from '../../src/extensions/groups/protocol-versions.ts';
+import { ephemeralOf, syncMessagesOf } from '../../src/extensions/groups/messages/wire-format-codecs.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { issueCertificate } from '../../src/transport/channel/static-key-certificate.ts';
 import { FrameCipher, REKEY_AFTER } from '../../src/transport/channel/channel.ts';

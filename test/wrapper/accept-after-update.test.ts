@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { defineMarks, type Agent } from '../../src/index.ts';
-import { marks, schemas, Town } from './items/lenders.ts';
+import { marks, schemas, Town } from '../extensions/items/lenders.ts';
 
 test('`accept` judges each message of a backlog once, as soon as the app can read it', async () => {
   const town = new Town();

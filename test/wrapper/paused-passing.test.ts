@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { Circles } from './items/circles.ts';
+import { Circles } from '../extensions/items/circles.ts';
 
 test('a message that waits for a proxy outlasts a pause with a restart', async () => {
   const town = new Circles();

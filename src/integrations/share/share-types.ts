@@ -1,9 +1,9 @@
 /** The public interface of `share`. */
-import type { Group } from '../../groups/group-types.ts';
+import type { Group } from '../../extensions/groups/group-types.ts';
 import type { NodeOptions } from '../../node/options.ts';
-import type { TabApp, TabNode } from '../../node/tabs/tab-types.ts';
-import type { StateHistory } from '../../wrapper/layer/state-history.ts';
-import type { StateRules } from '../../wrapper/state/shared-store.ts';
+import type { TabApp, TabNode } from '../../extensions/tabs/tab-types.ts';
+import type { StateHistory } from '../../extensions/replicas/layer/state-history.ts';
+import type { StateRules } from '../../extensions/replicas/state/shared-store.ts';
 import type { Texts } from './texts.ts';
 
 /** The options of `share`. It needs either `keys` or `state`. @beta */

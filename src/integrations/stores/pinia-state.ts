@@ -1,9 +1,9 @@
 /** The adapter for Pinia. Components hold on to a store's reactive objects, so it updates those in place. */
 import { expectMethods } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
-import { kindOf } from '../../wrapper/layer/values.ts';
-import { identityOf } from '../../wrapper/state/identity-of.ts';
-import type { StateAccess } from '../../wrapper/state/shared-store.ts';
+import { kindOf } from '../../extensions/replicas/layer/values.ts';
+import { identityOf } from '../../extensions/replicas/state/identity-of.ts';
+import type { StateAccess } from '../../extensions/replicas/state/shared-store.ts';
 import { Selection, setIgnored, valueAt, type Data, type Fields } from './selection.ts';
 
 interface PiniaStore<State> {

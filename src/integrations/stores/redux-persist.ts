@@ -1,5 +1,5 @@
 /** The Redux adapter's support for redux-persist. */
-import { kindOf } from '../../wrapper/layer/values.ts';
+import { kindOf } from '../../extensions/replicas/layer/values.ts';
 import { valueAt, withValue, type Data } from './selection.ts';
 
 export const REHYDRATE = 'persist/REHYDRATE';

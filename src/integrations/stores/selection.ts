@@ -1,6 +1,6 @@
 /** The fields of a store that an adapter shares. */
 import { expect, HearsayError } from '../../base/errors.ts';
-import { isShared, kindOf } from '../../wrapper/layer/values.ts';
+import { isShared, kindOf } from '../../extensions/replicas/layer/values.ts';
 
 export type Data = Record<string, unknown>;
 type FieldOf<State> = unknown extends State ? string : (keyof State & string) | `${keyof State & string}.${string}`;

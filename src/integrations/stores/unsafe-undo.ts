@@ -1,6 +1,6 @@
 /** Recognises undo libraries that restore old copies of the state, which in a shared store deletes friends' work. */
 import type { AgentEvent } from '../../base/agent.ts';
-import { kindOf } from '../../wrapper/layer/values.ts';
+import { kindOf } from '../../extensions/replicas/layer/values.ts';
 import { valueAt, type Data } from './selection.ts';
 
 export function zundoWarnings(store: object): AgentEvent[] {

@@ -1,8 +1,8 @@
 /** The adapter for Zustand. */
 import { expectMethods } from '../../base/argument-checks.ts';
-import { build, idOf, isBranch, kindOf, MAX_VALUE_DEPTH, membersOf } from '../../wrapper/layer/values.ts';
-import { hydrationOf } from '../../wrapper/state/hydration.ts';
-import type { StateAccess } from '../../wrapper/state/shared-store.ts';
+import { build, idOf, isBranch, kindOf, MAX_VALUE_DEPTH, membersOf } from '../../extensions/replicas/layer/values.ts';
+import { hydrationOf } from '../../extensions/replicas/state/hydration.ts';
+import type { StateAccess } from '../../extensions/replicas/state/shared-store.ts';
 import { Selection, setIgnored, type Data, type Fields } from './selection.ts';
 import { zundoWarnings } from './unsafe-undo.ts';
 

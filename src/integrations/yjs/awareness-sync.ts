@@ -12,10 +12,10 @@ import {
   type Awareness,
 } from 'y-protocols/awareness';
 import { HearsayError } from '../../base/errors.ts';
-import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { GroupEvent, Person } from '../../groups/group-types.ts';
-import type { Companion } from '../../groups/api/group-handle-ports.ts';
-import type { EphemeralMessage } from '../../groups/messages/wire-format-codecs.ts';
+import type { DocumentGroup } from '../../extensions/groups/api/group-internals.ts';
+import type { GroupEvent, Person } from '../../extensions/groups/group-types.ts';
+import type { Companion } from '../../extensions/groups/api/group-handle-ports.ts';
+import type { EphemeralMessage } from '../../extensions/groups/messages/wire-format-codecs.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { kindOf } from './ephemeral-kind.ts';

@@ -1,8 +1,8 @@
 /** Persistence for a Yjs document whose provider is disconnected. */
 import type * as Y from 'yjs';
-import { documentLibrary } from '../../groups/api/document-library.ts';
-import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Companion } from '../../groups/api/group-handle-ports.ts';
+import { documentLibrary } from '../../extensions/groups/api/document-library.ts';
+import type { DocumentGroup } from '../../extensions/groups/api/group-internals.ts';
+import type { Companion } from '../../extensions/groups/api/group-handle-ports.ts';
 import type { Yjs } from './imported-yjs.ts';
 import { DocumentOnDisk } from './document-on-disk.ts';
 import { mergeChanges } from './batched-update-merger.ts';

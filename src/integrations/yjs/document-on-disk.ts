@@ -1,13 +1,13 @@
 /**
  * Persists one Yjs document as a hash-linked log of updates, and compacts the log into a snapshot. The format is that
- * of src/groups/keepers/client/chain-format.ts.
+ * of src/extensions/groups/keepers/client/chain-format.ts.
  */
 import type * as Y from 'yjs';
 import type { HearsayError } from '../../base/errors.ts';
-import { readChain, readItem, writeItem, type ChainItem } from '../../groups/keepers/client/chain-format.ts';
-import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import { shortHash } from '../../groups/keys/keyring.ts';
-import type { SharedFiles } from '../../groups/sync/shared-files.ts';
+import { readChain, readItem, writeItem, type ChainItem } from '../../extensions/groups/keepers/client/chain-format.ts';
+import type { DocumentGroup } from '../../extensions/groups/api/group-internals.ts';
+import { shortHash } from '../../extensions/groups/keys/keyring.ts';
+import type { SharedFiles } from '../../extensions/groups/sync/shared-files.ts';
 import { DocumentFiles } from './document-files.ts';
 import type { Summary } from './stored-document.ts';
 

@@ -6,11 +6,11 @@
 import { unref } from '#platform';
 import type * as Y from 'yjs';
 import { HearsayError } from '../../base/errors.ts';
-import { documentLibrary } from '../../groups/api/document-library.ts';
-import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Companion } from '../../groups/api/group-handle-ports.ts';
-import { shortHash } from '../../groups/keys/keyring.ts';
-import type { EphemeralMessage } from '../../groups/messages/wire-format-codecs.ts';
+import { documentLibrary } from '../../extensions/groups/api/document-library.ts';
+import type { DocumentGroup } from '../../extensions/groups/api/group-internals.ts';
+import type { Companion } from '../../extensions/groups/api/group-handle-ports.ts';
+import { shortHash } from '../../extensions/groups/keys/keyring.ts';
+import type { EphemeralMessage } from '../../extensions/groups/messages/wire-format-codecs.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { importedYjs, yjsOf, type Yjs } from './imported-yjs.ts';
 import { DocumentOnDisk, documentsOnDisk } from './document-on-disk.ts';

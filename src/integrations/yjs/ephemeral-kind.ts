@@ -2,7 +2,7 @@
  * Derives, from a Yjs document's name, the type label (`kind`) that marks a group's ephemeral messages as belonging to
  * that document.
  */
-import { shortHash } from '../../groups/keys/keyring.ts';
+import { shortHash } from '../../extensions/groups/keys/keyring.ts';
 
 /** The longest `kind` (type label) of an ephemeral message. Members neither accept nor forward a longer one. */
 export const MAX_KIND_CHARACTERS = 80;

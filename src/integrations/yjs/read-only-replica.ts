@@ -4,7 +4,7 @@
  * forward the others' edits without spreading its own.
  */
 import type * as Y from 'yjs';
-import type { DocumentGroup } from '../../groups/api/group-internals.ts';
+import type { DocumentGroup } from '../../extensions/groups/api/group-internals.ts';
 import type { Yjs } from './imported-yjs.ts';
 
 export interface ReadOnlyReplicaPort {

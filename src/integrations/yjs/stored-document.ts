@@ -2,9 +2,9 @@
  * The replica by which a group syncs a Yjs document, open or not. A closed document is only its summary, and is loaded
  * when a member or a keeper turns out to have another state.
  */
-import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Shared } from '../../groups/group-types.ts';
-import type { Replica } from '../../groups/sync/anti-entropy.ts';
+import type { DocumentGroup } from '../../extensions/groups/api/group-internals.ts';
+import type { Shared } from '../../extensions/groups/group-types.ts';
+import type { Replica } from '../../extensions/groups/sync/anti-entropy.ts';
 
 /** A Yjs state vector, which covers only insertions, and a hash that also covers deletions. */
 export type Summary = readonly [vector: Uint8Array, state: string];

@@ -4,7 +4,7 @@ import { MAX_SEEN_IDS } from '../../base/ids.ts';
 import type { Limits } from '../../base/limits.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import { readKeeperOptions } from '../../node/control/last-start.ts';
+import { readKeeperOptions } from '../../extensions/control/last-start.ts';
 import { nameOptionFor } from './saved-name.ts';
 import { note, type Terminal } from './terminal-output.ts';
 

@@ -1,8 +1,8 @@
 /** The zod schema that validates the web page's commands. */
 import * as z from 'zod';
-import { attachmentOf, type Attachment } from '../../groups/files/attachment.ts';
+import { attachmentOf, type Attachment } from '../../extensions/groups/files/attachment.ts';
 import { peerId } from '../../base/ids.ts';
-import { roleChange } from '../../node/control/role-change-schema.ts';
+import { roleChange } from '../../extensions/control/role-change-schema.ts';
 import type { PageCommand } from './page-protocol.ts';
 
 /** The longest message text, in characters: a long paragraph. */

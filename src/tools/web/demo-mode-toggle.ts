@@ -1,9 +1,9 @@
 /** Switches all open pages between the real node and the demo, in which a separate node has scripted friends. */
 import type { Subscription } from 'rxjs';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import type { Attachment } from '../../groups/files/attachment.ts';
-import type { GroupFile } from '../../groups/files/file-api-interfaces.ts';
-import type { FileSource } from '../../groups/files/storage/file-store.ts';
+import type { Attachment } from '../../extensions/groups/files/attachment.ts';
+import type { GroupFile } from '../../extensions/groups/files/file-api-interfaces.ts';
+import type { FileSource } from '../../extensions/groups/files/storage/file-store.ts';
 import type { PageCommand, PageListener, PageSource } from './page-protocol.ts';
 import type { NodeBackend } from './node-backend.ts';
 import type { Demo } from './demo/demo-network.ts';

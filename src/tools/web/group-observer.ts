@@ -1,9 +1,9 @@
 /** Mirrors one group into the web page's view model: its members, its latest messages and their attachments. */
 import { auditTime, combineLatest, filter, map, repeat, Subscription, takeWhile, type Observer } from 'rxjs';
-import { allAttachmentsIn, type Attachment } from '../../groups/files/attachment.ts';
-import type { Group, GroupEvent, Message as Said, Person as Member } from '../../groups/group-types.ts';
-import { offlineText } from '../../groups/keepers/client/keeper-status-text.ts';
-import { rolesOf } from '../../node/control/role-change-requests.ts';
+import { allAttachmentsIn, type Attachment } from '../../extensions/groups/files/attachment.ts';
+import type { Group, GroupEvent, Message as Said, Person as Member } from '../../extensions/groups/group-types.ts';
+import { offlineText } from '../../extensions/groups/keepers/client/keeper-status-text.ts';
+import { rolesOf } from '../../extensions/control/role-change-requests.ts';
 import { eventText } from './group-event-wording.ts';
 import type { DeliveryView, GroupView, MessageView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';

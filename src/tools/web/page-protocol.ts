@@ -3,12 +3,12 @@
  * updates that each replace or add one item. A page that missed an update reconnects. The page sends commands.
  */
 import type { PeerExplanation } from '../../base/delivery-trace-types.ts';
-import type { Attachment } from '../../groups/files/attachment.ts';
-import type { FileProgress, GroupFile } from '../../groups/files/file-api-interfaces.ts';
-import type { FileSource } from '../../groups/files/storage/file-store.ts';
-import type { Role } from '../../groups/group-types.ts';
-import type { Device, Me as User, Newcomer } from '../../groups/devices/me-types.ts';
-import type { RoleChange, ShownRoles } from '../../node/control/role-change-requests.ts';
+import type { Attachment } from '../../extensions/groups/files/attachment.ts';
+import type { FileProgress, GroupFile } from '../../extensions/groups/files/file-api-interfaces.ts';
+import type { FileSource } from '../../extensions/groups/files/storage/file-store.ts';
+import type { Role } from '../../extensions/groups/group-types.ts';
+import type { Device, Me as User, Newcomer } from '../../extensions/devices/me-types.ts';
+import type { RoleChange, ShownRoles } from '../../extensions/control/role-change-requests.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 
 /** `friend`: mutual. `asked`: only the user added the peer. `asks`: the reverse. `near`: neither, but they gossip. */

@@ -1,5 +1,5 @@
 /** The texts about roles in a group that the web page and the command line show, in everyday words. */
-import type { Inviters, Proposal, Role } from '../../groups/group-types.ts';
+import type { Inviters, Proposal, Role } from '../../extensions/groups/group-types.ts';
 
 const ROLES: Readonly<Record<Role, readonly [other: string, me: string]>> = {
   owner: ['owns the group', 'own the group'],

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../../src/index.ts';
-import { Friends } from '../../groups/support/friends.ts';
+import { Friends } from '../../extensions/groups/support/friends.ts';
 
 /** All that `object.` completes to in an editor that does not know types. */
 function namesOf(object: object): string[] {

@@ -3,7 +3,7 @@
  * resolved.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import type { Group } from '../../../src/groups/group-types.ts';
+import type { Group } from '../../../src/extensions/groups/group-types.ts';
 import { hear, type Heard, type NodeState } from './numbers.ts';
 
 export interface Numbered {

@@ -1,7 +1,7 @@
 /** The agent of a friend who claims to be a keeper, and misbehaves at random. */
 import { fact, refuse, type Agent, type Effect, type FactEffect } from '../../../src/base/agent.ts';
-import { keeperAgent, type KeeperDisk } from '../../../src/keepers/server/keeper-agent.ts';
-import type { KeeperWrite } from '../../../src/keepers/server/keeper-stores.ts';
+import { keeperAgent, type KeeperDisk } from '../../../src/extensions/keepers/server/keeper-agent.ts';
+import type { KeeperWrite } from '../../../src/extensions/keepers/server/keeper-stores.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { after } from './verdict.ts';
 

@@ -3,10 +3,10 @@ import { filter, firstValueFrom, map } from 'rxjs';
 import { Awareness, encodeAwarenessUpdate } from 'y-protocols/awareness';
 import * as Y from 'yjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
-import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import type { GroupHandle } from '../../../src/extensions/groups/api/group-handle.ts';
 import type { Group, GroupEvent } from '../../../src/index.ts';
 import { AwarenessSync } from '../../../src/integrations/yjs/awareness-sync.ts';
-import { Friends } from '../../groups/support/friends.ts';
+import { Friends } from '../../extensions/groups/support/friends.ts';
 
 const awarenesses: Awareness[] = [];
 afterEach(() => awarenesses.splice(0).forEach((awareness) => awareness.destroy()));

@@ -2,9 +2,9 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { firstValueFrom } from 'rxjs';
 import * as Y from 'yjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
-import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import type { GroupHandle } from '../../../src/extensions/groups/api/group-handle.ts';
 import { HearsayProvider, openDoc } from '../../../src/integrations/yjs/index.ts';
-import { Friends } from '../../groups/support/friends.ts';
+import { Friends } from '../../extensions/groups/support/friends.ts';
 
 /** The next event of that name. */
 const next = (provider: HearsayProvider, name: 'status' | 'sync' | 'synced'): Promise<unknown> =>

@@ -2,9 +2,9 @@
 import { expect, test } from '@jest/globals';
 import * as Y from 'yjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
-import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import type { GroupHandle } from '../../../src/extensions/groups/api/group-handle.ts';
 import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
-import { Timed, type Device } from '../../groups/support/timed.ts';
+import { Timed, type Device } from '../../extensions/groups/support/timed.ts';
 
 const handleOf = ({ trip }: Device) => implementationOf(trip) as GroupHandle;
 const unsentAt = (device: Device): string[] => [...handleOf(device).shell.core.unconfirmedData.documents.all.keys()];

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { withGossip } from '../../../src/index.ts';
 import { MAX_PROBLEMS, Problems } from '../../../src/node/problems/problems.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
-import { DAY_MS } from '../../outbox/visitors.ts';
+import { DAY_MS } from '../../extensions/outbox/visitors.ts';
 import { printed, PRIVATE, Programs } from './programs.ts';
 
 test('calls beyond the queue are printed once, and `explain` has their total', async () => {

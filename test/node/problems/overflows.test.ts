@@ -1,18 +1,18 @@
 /** The bounds outside of items that docs/reference/limits.md marks with "Reports". */
 import { expect, test } from '@jest/globals';
 import type { Effect, LossCode, PeerId, RumorId } from '../../../src/index.ts';
-import { MAX_FOLLOWED } from '../../../src/keepers/outbox-wire.ts';
-import { MAX_MUTED } from '../../../src/keepers/push-wire.ts';
-import { Contacts } from '../../../src/outbox/core/contacts.ts';
-import { PushRegistrar } from '../../../src/outbox/push/push-registrar.ts';
-import { MAX_NOTICES } from '../../../src/outbox/push/rings.ts';
+import { MAX_FOLLOWED } from '../../../src/extensions/keepers/outbox-wire.ts';
+import { MAX_MUTED } from '../../../src/extensions/keepers/push-wire.ts';
+import { Contacts } from '../../../src/extensions/outbox/core/contacts.ts';
+import { PushRegistrar } from '../../../src/extensions/outbox/push/push-registrar.ts';
+import { MAX_NOTICES } from '../../../src/extensions/outbox/push/rings.ts';
 import { MAX_BLOCKED, unblock } from '../../../src/pals/block-list.ts';
 import { MAX_INVITES } from '../../../src/pals/invite-table.ts';
 import { DisconnectedSubscribers, MAX_PEERS } from '../../../src/runtime/host/rumors/disconnected-subscribers.ts';
 import { EchoGuard, MAX_PENDING } from '../../../src/wrapper/events/echo-guard.ts';
 import { AnswerReach } from '../../../src/wrapper/saved/answer-reach.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
-import { Circles, eventsOf } from '../../wrapper/items/circles.ts';
+import { Circles, eventsOf } from '../../extensions/items/circles.ts';
 
 const beyond = (bound: number): PeerId[] => Array.from({ length: bound + 1 }, (_, at) => `${at}` as PeerId);
 const reportsIn = (effects: readonly Effect[]) => effects.filter(({ type }) => type === 'report');

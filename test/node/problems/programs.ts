@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { handlers, withGossip, type GossipApp, type HearsayNode, type SharingOptions } from '../../../src/index.ts';
 import { PROBLEMS } from '../../../src/node/problems/problems-option.ts';
 import { loadSentences } from '../../../src/node/problems/problems.ts';
-import { Town } from '../../outbox/visitors.ts';
+import { Town } from '../../extensions/outbox/visitors.ts';
 import { befriend, type Remains, type TestOptions } from '../../support/nodes.ts';
 
 export const PRIVATE = 'private text';

@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip, type SharingOptions } from '../../../src/index.ts';
-import { crashed } from '../../groups/support/friends.ts';
+import { crashed } from '../../extensions/groups/support/friends.ts';
 import { befriend, next } from '../../support/nodes.ts';
-import { List } from '../../wrapper/object/shared.ts';
+import { List } from '../../extensions/replicas/object/shared.ts';
 import { People, runList } from './lists.ts';
 
 async function friends(options: SharingOptions = {}) {

@@ -1,7 +1,7 @@
 /** A store in a group waits for a long backlog, and its status says how far that has come. */
 import { expect, test } from '@jest/globals';
 import { withGossip, type AppStatus } from '../../../src/index.ts';
-import { Timed, type Device } from '../../groups/support/timed.ts';
+import { Timed, type Device } from '../../extensions/groups/support/timed.ts';
 
 const CHANGES = 400;
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { befriend } from '../../support/nodes.ts';
-import { FORMS, wordsIn } from '../../wrapper/layer/forms.ts';
+import { FORMS, wordsIn } from '../../extensions/replicas/layer/forms.ts';
 import { People } from './lists.ts';
 
 test.each(FORMS)('with `%s`, earlier data are unconfirmed, and a newcomer shows them when caught up', async (form) => {

@@ -1,7 +1,7 @@
 /** Each own message waits, is confirmed, stays local by choice, or is counted by the event `stranded`. */
 import { describe, expect, test } from '@jest/globals';
 import { filter } from 'rxjs';
-import { DAY_MS } from '../../outbox/visitors.ts';
+import { DAY_MS } from '../../extensions/outbox/visitors.ts';
 import { Friends, printed, strandedAt } from './town.ts';
 import '../../support/cheap-scrypt.ts';
 

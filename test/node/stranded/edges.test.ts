@@ -1,6 +1,6 @@
 /** Messages at the edges of a friendship or of a process arrive, and are not merely reported. */
 import { describe, expect, test } from '@jest/globals';
-import { named } from '../../outbox/visitors.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
 import { Friends, printed, strandedAt } from './town.ts';
 import '../../support/cheap-scrypt.ts';
 

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, jest } from '@jest/globals';
 import type { AgentEvent, SharingOptions } from '../../../src/index.ts';
 import { PROBLEMS } from '../../../src/node/problems/problems-option.ts';
 import { loadSentences } from '../../../src/node/problems/problems.ts';
-import { named, Town, Visitor } from '../../outbox/visitors.ts';
+import { named, Town, Visitor } from '../../extensions/outbox/visitors.ts';
 import { befriend } from '../../support/nodes.ts';
 
 export const printed: string[] = [];

@@ -7,7 +7,7 @@ import type { Group, HearsayNode } from '../../../src/index.ts';
 import { RUMORS_PATH } from '../../../src/marks/reserved-paths.ts';
 import { MessageRouter } from '../../../src/network/peers/wire/message-router.ts';
 import { RECEIPT } from '../../../src/runtime/broadcast/receipt-records.ts';
-import { Friends, history, people } from '../../groups/support/friends.ts';
+import { Friends, history, people } from '../../extensions/groups/support/friends.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
 

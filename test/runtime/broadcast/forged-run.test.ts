@@ -1,10 +1,10 @@
 /** One signature proves a run of live messages only as far as their hash chain holds. */
 import { expect, test } from '@jest/globals';
 import { concat } from '../../../src/base/util/concat.ts';
-import { contextOf } from '../../../src/groups/keys/group-credentials.ts';
-import { Keyring, linkTo, newSecret, signed } from '../../../src/groups/keys/keyring.ts';
+import { contextOf } from '../../../src/extensions/groups/keys/group-credentials.ts';
+import { Keyring, linkTo, newSecret, signed } from '../../../src/extensions/groups/keys/keyring.ts';
 import { createIdentity, type Identity } from '../../../src/transport/identity.ts';
-import { coreOf } from '../../groups/support/world.ts';
+import { coreOf } from '../../extensions/groups/support/world.ts';
 
 const [ann, bob, mal] = [createIdentity(), createIdentity(), createIdentity()];
 const credentials = { creator: ann.id, secret: new Uint8Array(32).fill(1) };

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { seededRandom } from '../../../src/base/random.ts';
 import { MAX_RUMORS } from '../../../src/runtime/host/rumors/agent-rumors.ts';
-import { Town } from '../../outbox/visitors.ts';
+import { Town } from '../../extensions/outbox/visitors.ts';
 import { next } from '../../support/nodes.ts';
 import { countOf, LARGE, linesOf, SmallTown } from './small-journal.ts';
 

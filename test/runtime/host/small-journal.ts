@@ -1,7 +1,7 @@
 /** Visitors whose journals are small enough to be truncated in a test. */
 import { MemoryLevel } from 'memory-level';
 import { save, type HearsayError } from '../../../src/index.ts';
-import { named, Town, type Visitor } from '../../outbox/visitors.ts';
+import { named, Town, type Visitor } from '../../extensions/outbox/visitors.ts';
 
 export const WINDOW = 2 ** 18;
 export const LARGE = WINDOW / 32;

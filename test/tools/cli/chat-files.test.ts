@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { ReceivedFiles, textOf } from '../../../src/tools/cli/chat/received-files.ts';
-import type { Attachment } from '../../../src/groups/files/attachment.ts';
-import type { ChatGroup } from '../../../src/node/control/cli-chat-backend.ts';
+import type { Attachment } from '../../../src/extensions/groups/files/attachment.ts';
+import type { ChatGroup } from '../../../src/extensions/control/cli-chat-backend.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-saved-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

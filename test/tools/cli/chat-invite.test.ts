@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { linkForAnyMember } from '../../../src/tools/cli/chat/chat.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
-import { refusalOf } from '../../../src/groups/core/refusals.ts';
+import { refusalOf } from '../../../src/extensions/groups/core/refusals.ts';
 
 const failingWith = (error: Error) => linkForAnyMember({ invite: () => Promise.reject(error) }, {});
 

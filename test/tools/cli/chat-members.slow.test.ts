@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import { firstValueFrom } from 'rxjs';
 import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
 import type { Group, HearsayNode } from '../../../src/index.ts';
-import { enter } from '../../../src/node/control/cli-chat-backend.ts';
-import { Friends, people } from '../../groups/support/friends.ts';
+import { enter } from '../../../src/extensions/control/cli-chat-backend.ts';
+import { Friends, people } from '../../extensions/groups/support/friends.ts';
 
 async function typing(node: HearsayNode, group: Group<string>): Promise<(line: string) => Promise<string | undefined>> {
   const commands = new MemberCommands(await enter(node, 'trip'));

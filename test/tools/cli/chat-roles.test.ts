@@ -2,9 +2,9 @@
 import { expect, test } from '@jest/globals';
 import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
 import { RoleCommands } from '../../../src/tools/cli/chat/role-commands.ts';
-import { enter } from '../../../src/node/control/cli-chat-backend.ts';
-import { rankedGroup, rolesAt, startAll, stopAll } from '../../groups/roles/ranked.ts';
-import { Timed, type Device } from '../../groups/support/timed.ts';
+import { enter } from '../../../src/extensions/control/cli-chat-backend.ts';
+import { rankedGroup, rolesAt, startAll, stopAll } from '../../extensions/groups/roles/ranked.ts';
+import { Timed, type Device } from '../../extensions/groups/support/timed.ts';
 
 /** @returns `type`, which resolves with all that the chat has said since the last line */
 async function chatAt(world: Timed, { node, trip }: Device): Promise<(line?: string) => Promise<string>> {

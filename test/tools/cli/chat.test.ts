@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { createNode } from '../../../src/index.ts';
 import { run } from './command.ts';
 import { complains, end, hearsay, newDir } from './processes.ts';
-import { people } from '../../groups/support/friends.ts';
+import { people } from '../../extensions/groups/support/friends.ts';
 import { spawnModule, type Running } from '../../support/child.ts';
 import { buildPages } from '../web/support.ts';
 

@@ -5,7 +5,7 @@ import { expect, test } from '@jest/globals';
 import { Level } from 'level';
 import { createNode, type Group, type HearsayNode } from '../../../src/index.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
-import { linesOf } from '../../groups/support/friends.ts';
+import { linesOf } from '../../extensions/groups/support/friends.ts';
 import { next } from '../../support/nodes.ts';
 import { run } from './command.ts';
 import { newDir, up, type Up } from './processes.ts';

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { keptText, palLine } from '../../../src/tools/cli/commands/status-output-formatter.ts';
 import { createNode } from '../../../src/index.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import type { PalOutlook } from '../../../src/node/control/controlled-node.ts';
+import type { PalOutlook } from '../../../src/extensions/control/controlled-node.ts';
 import { next } from '../../support/nodes.ts';
 import { run } from './command.ts';
 import { newDir } from './processes.ts';

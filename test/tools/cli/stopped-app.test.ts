@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { Command } from 'commander';
-import { shownGroupOf } from '../../../src/groups/api/group-internals.ts';
+import { shownGroupOf } from '../../../src/extensions/groups/api/group-internals.ts';
 import { createNode, type Group } from '../../../src/index.ts';
 import { program } from '../../../src/tools/cli/main.ts';
 import { until } from '../../support/until.ts';

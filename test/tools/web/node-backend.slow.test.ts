@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { defineMarks, peerId, withGossip, type HearsayNode } from '../../../src/index.ts';
 import type { Invitation, ProfileView } from '../../../src/tools/web/page-protocol.ts';
 import { NodeBackend } from '../../../src/tools/web/node-backend.ts';
-import { Friends, people } from '../../groups/support/friends.ts';
+import { Friends, people } from '../../extensions/groups/support/friends.ts';
 
 async function sourceOf(node: HearsayNode): Promise<NodeBackend> {
   const app = await node.run('chat', withGossip({}, { marks: defineMarks({}) }));

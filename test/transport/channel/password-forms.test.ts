@@ -1,6 +1,6 @@
 /** A network's password links whichever way an editor has saved its accents. */
 import { expect, test } from '@jest/globals';
-import { Timed } from '../../groups/support/timed.ts';
+import { Timed } from '../../extensions/groups/support/timed.ts';
 import { FOURTH, versionOf } from '../../support/version.ts';
 
 const [NFC, NFD] = ['NFC', 'NFD'].map((form) => 'café au lait 1234'.normalize(form)) as [string, string];

@@ -1,7 +1,7 @@
 /** Links of nodes on a virtual clock keep its time, so that no test depends on the speed of the computer. */
 import { expect, test } from '@jest/globals';
 import { nodeLimits } from '../../../src/base/limits.ts';
-import { Timed } from '../../groups/support/timed.ts';
+import { Timed } from '../../extensions/groups/support/timed.ts';
 
 test('a peer that stops reading loses its link after two heartbeats of virtual time', async () => {
   const { heartbeatMs } = nodeLimits();

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { map, mergeMap, bufferCount, pipe } from 'rxjs';
 import * as z from 'zod';
 import { defineMarks, save, withGossip, type Agent, type GossipApp } from '../../../src/index.ts';
-import { named } from '../../outbox/visitors.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
 import { befriend } from '../../support/nodes.ts';
 import { FAMILY, NOTE, only, Player, Table, type Note } from './table.ts';
 

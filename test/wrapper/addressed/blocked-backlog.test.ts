@@ -1,7 +1,7 @@
 /** A block covers the messages that wait for the first subscriber of `received$`. */
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../../src/index.ts';
-import { named } from '../../outbox/visitors.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
 import { NOTE, only, Table } from './table.ts';
 
 async function withBacklog() {

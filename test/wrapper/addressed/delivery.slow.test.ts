@@ -1,9 +1,9 @@
 /** A message with an `audience` and no `key` reaches its readers in order, and nobody else. */
 import { describe, expect, test } from '@jest/globals';
 import { defineMarks, withGossip, type Agent } from '../../../src/index.ts';
-import { FakePush } from '../../keepers/server/open/fake-push.ts';
-import { registerForPush } from '../../outbox/ringing.ts';
-import { named } from '../../outbox/visitors.ts';
+import { FakePush } from '../../extensions/keepers/server/open/fake-push.ts';
+import { registerForPush } from '../../extensions/outbox/ringing.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
 import { WINDOW } from '../../runtime/host/small-journal.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { FAMILY, NOTE, only, Table, type Note, type Player } from './table.ts';

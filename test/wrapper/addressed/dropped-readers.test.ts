@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { map } from 'rxjs';
 import * as z from 'zod';
 import { args, defineMarks, handlers, withGossip, type PeerId } from '../../../src/index.ts';
-import { named } from '../../outbox/visitors.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
 import { Table, type Player } from './table.ts';
 
 const Text = z.object({ text: z.string() });

@@ -4,7 +4,7 @@ import { bufferCount, concatMap, identity, mergeAll, pipe, Subject, zipWith, map
 import { defineMarks, handlers, withGossip, type Agent, type PeerId } from '../../../src/index.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { circleOf } from '../../node/core/circle.ts';
-import { named } from '../../outbox/visitors.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
 import { NOTE, only, Table, type Note } from './table.ts';
 
 const inPairs = pipe(bufferCount<Message>(2), mergeAll());

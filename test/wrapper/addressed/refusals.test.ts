@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { args, defineMarks, handlers, withGossip } from '../../../src/index.ts';
 import * as z from 'zod';
-import { named } from '../../outbox/visitors.ts';
-import { Offer } from '../items/lenders.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
+import { Offer } from '../../extensions/items/lenders.ts';
 import { FAMILY, NOTE, only, Table, type Player } from './table.ts';
 
 type Seats = Awaited<ReturnType<typeof Table.seated>>;

@@ -8,7 +8,7 @@ import {
   type ItemAudience,
   type Sender,
 } from '../../../src/index.ts';
-import { Visitor } from '../../outbox/visitors.ts';
+import { Visitor } from '../../extensions/outbox/visitors.ts';
 import { SmallTown } from '../../runtime/host/small-journal.ts';
 import { befriend, type TestOptions } from '../../support/nodes.ts';
 

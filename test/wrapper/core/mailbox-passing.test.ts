@@ -1,4 +1,4 @@
-/** The decisions of proxy passing with `passWaitMs`. Whole nodes are in test/outbox/stems.slow.test.ts. */
+/** The decisions of proxy passing with `passWaitMs`. Whole nodes are in test/extensions/outbox/stems.slow.test.ts. */
 import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { withGossip } from '../../../src/index.ts';
-import { named } from '../../outbox/visitors.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
 import { SmallTown } from '../../runtime/host/small-journal.ts';
 
 test.each([

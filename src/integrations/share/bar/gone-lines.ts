@@ -1,5 +1,5 @@
 /** The lines under a row of Changes: each names a removed item or an overwritten text, and brings it back. */
-import type { GoneValue } from '../../../wrapper/layer/state-history.ts';
+import type { GoneValue } from '../../../extensions/replicas/layer/state-history.ts';
 import type { Say } from '../texts.ts';
 import { button, element, type Child } from './dom.ts';
 

@@ -1,5 +1,5 @@
 /** Makes a link, and offers the ways to send it. */
-import type { Person } from '../../../groups/group-types.ts';
+import type { Person } from '../../../extensions/groups/group-types.ts';
 import { peopleOf, rolesToGive } from '../page/page-people.ts';
 import { button, element, field, fill, form, type PanelContext } from './dom.ts';
 import { roleChoice } from './sheet.ts';

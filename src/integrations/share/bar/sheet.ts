@@ -1,5 +1,5 @@
 /** The frame of a step within a panel: a heading, its content, and a way back to the list of people. */
-import type { Role } from '../../../groups/group-types.ts';
+import type { Role } from '../../../extensions/groups/group-types.ts';
 import type { GivenRole, Standing } from '../page/page-people.ts';
 import type { Say, TextKey } from '../texts.ts';
 import { button, element, fill, type Child, type PanelContext } from './dom.ts';

@@ -1,6 +1,6 @@
 /** Reads from the log's changes what others have taken away, for the status and the notes of the bar. Sans-I/O. */
-import type { GoneValue, PastChange } from '../../../wrapper/layer/state-history.ts';
-import { isBranch, kindOf, membersOf } from '../../../wrapper/layer/values.ts';
+import type { GoneValue, PastChange } from '../../../extensions/replicas/layer/state-history.ts';
+import { isBranch, kindOf, membersOf } from '../../../extensions/replicas/layer/values.ts';
 
 /** The items that make a removal large (our choice). */
 const LARGE = 5;

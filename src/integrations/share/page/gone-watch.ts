@@ -1,6 +1,6 @@
 /** Keeps the bar's news of what others have taken away. It reads the log only after the store has lost something. */
-import type { PastChange } from '../../../wrapper/layer/state-history.ts';
-import { patternOf } from '../../../wrapper/state/tree-node.ts';
+import type { PastChange } from '../../../extensions/replicas/layer/state-history.ts';
+import { patternOf } from '../../../extensions/replicas/state/tree-node.ts';
 import { hasShrunk, isUsers, largeRemoval, usersThings } from './gone-things.ts';
 import { PageMemory } from './page-memory.ts';
 import { userIn } from './page-people.ts';

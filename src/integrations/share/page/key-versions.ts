@@ -2,7 +2,7 @@
  * `migrations` for the keys of `localStorage`, which a page reads before the log is open. Tabs of two releases write
  * them, so each key has a note of its version. The note has a checksum of the text, since 0.5 writes no notes.
  */
-import { provisionalId, type Converted } from '../../../wrapper/state/provisional-ids.ts';
+import { provisionalId, type Converted } from '../../../extensions/replicas/state/provisional-ids.ts';
 import { store, storedKeys, storedText, type TrustedNews } from '../../stores/storage-patch.ts';
 import { textOf, valueOf, type KeyHooks, type KeyTexts, type StoredData } from '../../stores/storage-state.ts';
 import type { ShareOptions } from '../share-types.ts';

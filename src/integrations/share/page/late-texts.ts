@@ -1,8 +1,8 @@
 /** Finds the text of the changes that came too late for a fresh start. In doubt it offers too much. Sans-I/O. */
-import type { PastChange } from '../../../wrapper/layer/state-history.ts';
-import { idOf, isBranch, kindOf, membersOf, textOf, type Member } from '../../../wrapper/layer/values.ts';
-import { isCounted } from '../../../wrapper/state/counted-ids.ts';
-import { ID_FIELDS } from '../../../wrapper/state/identity-of.ts';
+import type { PastChange } from '../../../extensions/replicas/layer/state-history.ts';
+import { idOf, isBranch, kindOf, membersOf, textOf, type Member } from '../../../extensions/replicas/layer/values.ts';
+import { isCounted } from '../../../extensions/replicas/state/counted-ids.ts';
+import { ID_FIELDS } from '../../../extensions/replicas/state/identity-of.ts';
 
 /** An object's own values, or one value of a list. */
 interface Part {

@@ -1,6 +1,6 @@
 /** Finds the user's text in the events of refused changes. In doubt it offers too much. Sans-I/O. */
 import type { AgentEvent } from '../../../base/agent.ts';
-import { idOf, isBranch, kindOf, membersOf } from '../../../wrapper/layer/values.ts';
+import { idOf, isBranch, kindOf, membersOf } from '../../../extensions/replicas/layer/values.ts';
 
 interface Field {
   readonly text: string;

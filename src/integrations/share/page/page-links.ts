@@ -1,7 +1,7 @@
 /** Reads the link that a page was opened with, and makes links that carry a role. */
 import { HearsayError } from '../../../base/errors.ts';
-import { shownGroupOf } from '../../../groups/api/group-internals.ts';
-import type { Group } from '../../../groups/group-types.ts';
+import { shownGroupOf } from '../../../extensions/groups/api/group-internals.ts';
+import type { Group } from '../../../extensions/groups/group-types.ts';
 import { parseInvite, type Invite } from '../../../pals/invite-link.ts';
 import { rolesToGive, userIn, type GivenRole } from './page-people.ts';
 import { expectSynced } from './relay-receipts.ts';

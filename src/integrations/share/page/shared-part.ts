@@ -1,5 +1,5 @@
 /** A page's data without the fields that `local` keeps on the device. Sans-I/O. */
-import { LocalFields } from '../../../wrapper/state/local-fields.ts';
+import { LocalFields } from '../../../extensions/replicas/state/local-fields.ts';
 
 /** Each such field becomes a function, which comparisons skip. `withGossip` explains a `local` that has no paths. */
 export function sharedPart(local: unknown): (data: unknown) => unknown {

@@ -1,9 +1,9 @@
 /** Follows the people of the group that a page shows, for as long as the node is in this tab. */
 import type { Subscription } from 'rxjs';
 import type { PeerId } from '../../../base/ids.ts';
-import { shownGroupOf } from '../../../groups/api/group-internals.ts';
-import type { Group } from '../../../groups/group-types.ts';
-import { hasQuit } from '../../../groups/sync/move-notices.ts';
+import { shownGroupOf } from '../../../extensions/groups/api/group-internals.ts';
+import type { Group } from '../../../extensions/groups/group-types.ts';
+import { hasQuit } from '../../../extensions/groups/sync/move-notices.ts';
 import { standingIn, type Standing } from './page-people.ts';
 
 export class StandingWatch {

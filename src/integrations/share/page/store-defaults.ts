@@ -2,9 +2,9 @@
  * The state that a store gets when its user signs out. An adapter that is given names reads `initial` from the store,
  * which may have loaded the shared data into it. So the page notes `initial` while the app has stored nothing yet.
  */
-import { build, decode, encode, isBranch, kindOf, membersOf } from '../../../wrapper/layer/values.ts';
-import { ID_FIELDS, identityOf } from '../../../wrapper/state/identity-of.ts';
-import { withoutItems } from '../../../wrapper/state/without-items.ts';
+import { build, decode, encode, isBranch, kindOf, membersOf } from '../../../extensions/replicas/layer/values.ts';
+import { ID_FIELDS, identityOf } from '../../../extensions/replicas/state/identity-of.ts';
+import { withoutItems } from '../../../extensions/replicas/state/without-items.ts';
 import { PageMemory } from './page-memory.ts';
 
 export class StoreDefaults {

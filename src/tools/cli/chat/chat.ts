@@ -3,22 +3,22 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { BehaviorSubject, filter, firstValueFrom, merge, timer, type Observable } from 'rxjs';
 import type { HearsayError } from '../../../base/errors.ts';
-import type { GroupEvent, Message, Person } from '../../../groups/group-types.ts';
-import { namesOthers } from '../../../groups/invites/any-member/link-format.ts';
+import type { GroupEvent, Message, Person } from '../../../extensions/groups/group-types.ts';
+import { namesOthers } from '../../../extensions/groups/invites/any-member/link-format.ts';
 import {
   enter,
   type ChatGroup,
   type ChatInvite,
   type ChatUpdate,
   type ChatPeople,
-} from '../../../node/control/cli-chat-backend.ts';
-import type { NodeStatus } from '../../../node/control/request-handler.ts';
+} from '../../../extensions/control/cli-chat-backend.ts';
+import type { NodeStatus } from '../../../extensions/control/request-handler.ts';
 import { createNode } from '../../../node/create-node.ts';
 import { allFriendsText, eventText } from '../../web/group-event-wording.ts';
 import { HOME, type CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
-import { readKeeperOptions } from '../../../node/control/last-start.ts';
+import { readKeeperOptions } from '../../../extensions/control/last-start.ts';
 import { readName, settleName } from '../saved-name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print, printable, styled, type Style, type Terminal } from '../terminal-output.ts';

@@ -1,5 +1,5 @@
 /** Resolves a name or id prefix, as typed in the chat, to a member. */
-import type { Person } from '../../../groups/group-types.ts';
+import type { Person } from '../../../extensions/groups/group-types.ts';
 
 /** The length of the id prefix, in hex digits, that tells apart members with the same name. */
 export const ID_DIGITS = 8;

@@ -1,6 +1,6 @@
 /** The chat's commands about members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
-import type { Person } from '../../../groups/group-types.ts';
-import type { ChatGroup } from '../../../node/control/cli-chat-backend.ts';
+import type { Person } from '../../../extensions/groups/group-types.ts';
+import type { ChatGroup } from '../../../extensions/control/cli-chat-backend.ts';
 import { unheardText } from '../../web/group-event-wording.ts';
 import { findPerson } from './find-person.ts';
 

@@ -2,8 +2,8 @@
 import { chmod, constants, copyFile } from 'node:fs/promises';
 import { join, parse } from 'node:path';
 import { from, lastValueFrom, mergeMap } from 'rxjs';
-import { allAttachmentsIn, type Attachment } from '../../../groups/files/attachment.ts';
-import type { ChatGroup } from '../../../node/control/cli-chat-backend.ts';
+import { allAttachmentsIn, type Attachment } from '../../../extensions/groups/files/attachment.ts';
+import type { ChatGroup } from '../../../extensions/control/cli-chat-backend.ts';
 import { payloadText } from '../../../base/util/payload-text.ts';
 
 /** Unsaved attachments retained for `/save`. `MAX_NAMES` bounds the file names tried for each (our choices). */

@@ -1,6 +1,6 @@
 /** The chat's commands about roles, and its notices when roles change. */
-import type { Person } from '../../../groups/group-types.ts';
-import type { ChatGroup, ChatPeople } from '../../../node/control/cli-chat-backend.ts';
+import type { Person } from '../../../extensions/groups/group-types.ts';
+import type { ChatGroup, ChatPeople } from '../../../extensions/control/cli-chat-backend.ts';
 import {
   followText,
   handOverText,

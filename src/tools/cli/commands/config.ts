@@ -7,9 +7,9 @@ import { HearsayError } from '../../../base/errors.ts';
 import { DEFAULT_GOSSIP_CONFIG, type GossipConfig } from '../../../wrapper/config.ts';
 import { homeDirOption, jsonOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
-import { UP } from '../../../node/control/controlled-node.ts';
-import type { ConfigTarget } from '../../../node/control/protocol.ts';
-import type { PalRow } from '../../../node/control/request-handler.ts';
+import { UP } from '../../../extensions/control/controlled-node.ts';
+import type { ConfigTarget } from '../../../extensions/control/protocol.ts';
+import type { PalRow } from '../../../extensions/control/request-handler.ts';
 import { note, print, printable, type Terminal } from '../terminal-output.ts';
 
 const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];

@@ -4,16 +4,16 @@ import { createInterface, type Interface } from 'node:readline';
 import type { Command } from 'commander';
 import { concatMap, firstValueFrom, from, map, merge, type Observable } from 'rxjs';
 import { createNode } from '../../../node/create-node.ts';
-import type { NodeStatus } from '../../../node/control/request-handler.ts';
+import type { NodeStatus } from '../../../extensions/control/request-handler.ts';
 import {
   DeviceLinkPrompts,
   type LinkAnswer,
   type DeviceLinkUpdate,
-} from '../../../node/control/device-link-prompts.ts';
+} from '../../../extensions/control/device-link-prompts.ts';
 import { hostOption, homeDirOption, jsonOption, portOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
-import { readKeeperOptions } from '../../../node/control/last-start.ts';
+import { readKeeperOptions } from '../../../extensions/control/last-start.ts';
 import { nameOptionFor, saveName } from '../saved-name.ts';
 import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';

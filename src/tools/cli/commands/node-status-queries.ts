@@ -7,7 +7,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { openIdentity } from '../../../transport/identity.ts';
 import { HOME, homeDirOption, jsonOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask, mistakeIn, startCommandFor } from '../control-client.ts';
-import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.ts';
+import type { NodeStatus, PeerRow } from '../../../extensions/control/request-handler.ts';
 import { print, type Terminal } from '../terminal-output.ts';
 import { relationText } from './pals.ts';
 import { statusLines } from './status-output-formatter.ts';

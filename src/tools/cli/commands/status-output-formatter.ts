@@ -1,7 +1,7 @@
 /** Formats the output of `hearsay status`: the whole node on one screen. */
 import type { AppMetrics, Link, OutboxMetrics } from '../../../base/metrics-types.ts';
-import type { PalOutlook } from '../../../node/control/controlled-node.ts';
-import type { NodeStatus } from '../../../node/control/request-handler.ts';
+import type { PalOutlook } from '../../../extensions/control/controlled-node.ts';
+import type { NodeStatus } from '../../../extensions/control/request-handler.ts';
 import { printable } from '../terminal-output.ts';
 import { settingText } from './config.ts';
 

@@ -8,7 +8,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { implementationOf } from '../../../base/util/public-api-facade.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { GossipApp } from '../../../node/running-app.ts';
-import { UP, type PageAddress } from '../../../node/control/controlled-node.ts';
+import { UP, type PageAddress } from '../../../extensions/control/controlled-node.ts';
 import { CONNECT_LIST, friendName } from '../../../node/friend-display-name.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';

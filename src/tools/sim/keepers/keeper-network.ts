@@ -3,12 +3,16 @@
  * online, and supplies the encryption. Sans-I/O.
  */
 import { assert } from '../../../base/errors.ts';
-import { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
-import type { ChainCursor, KeeperStoreKeys } from '../../../groups/keepers/client/remote-store-state.ts';
-import type { Replica } from '../../../groups/sync/anti-entropy.ts';
+import { KeeperSync } from '../../../extensions/groups/keepers/client/keeper-sync.ts';
+import type { ChainCursor, KeeperStoreKeys } from '../../../extensions/groups/keepers/client/remote-store-state.ts';
+import type { Replica } from '../../../extensions/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { KeeperStores, type KeeperWrite, type KeeperStoreLimits } from '../../../keepers/server/keeper-stores.ts';
-import type { Put, KeeperStoreState } from '../../../keepers/wire.ts';
+import {
+  KeeperStores,
+  type KeeperWrite,
+  type KeeperStoreLimits,
+} from '../../../extensions/keepers/server/keeper-stores.ts';
+import type { Put, KeeperStoreState } from '../../../extensions/keepers/wire.ts';
 
 /** The encryption, hashing and serialisation that keeper clients use. */
 export interface KeeperCodec {

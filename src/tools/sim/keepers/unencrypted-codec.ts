@@ -2,7 +2,7 @@
  * A stand-in for the encryption and hashing that keeper clients use. It does no cryptography, but its output is about
  * as long as real ciphertext. Sans-I/O.
  */
-import type { ChainKeys, KeeperStoreKeys } from '../../../groups/keepers/client/remote-store-state.ts';
+import type { ChainKeys, KeeperStoreKeys } from '../../../extensions/groups/keepers/client/remote-store-state.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { KeeperCodec } from './keeper-network.ts';

@@ -2,8 +2,8 @@
  * `keepers`: offline delivery in groups of eight, whose members are each online for an hour a day and send one message
  * a day. Measures how many messages arrive in time, without and with keepers. Sans-I/O.
  */
-import { MessageLog, type Entry } from '../../../groups/messages/message-log.ts';
-import type { Replica } from '../../../groups/sync/anti-entropy.ts';
+import { MessageLog, type Entry } from '../../../extensions/groups/messages/message-log.ts';
+import type { Replica } from '../../../extensions/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { seededRandom, type Random } from '../../../base/random.ts';
 import { KeeperNetwork, SimulatedClient, HonestKeeper } from '../keepers/keeper-network.ts';

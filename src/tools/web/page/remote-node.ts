@@ -1,6 +1,6 @@
 /** The page's client for a node on this machine: updates over a WebSocket, and commands and files over HTTP. */
 import { backoff } from '../../../base/util/backoff.ts';
-import type { Attachment } from '../../../groups/files/attachment.ts';
+import type { Attachment } from '../../../extensions/groups/files/attachment.ts';
 import type { PageUpdate } from '../page-protocol.ts';
 import { setBackend, status, applyUpdate, type PageBackend } from './ui-state.ts';
 

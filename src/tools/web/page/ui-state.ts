@@ -1,7 +1,7 @@
 /** The page's state as Preact signals, the reducer that applies the node's updates, and the calls to the backend. */
 import { batch, computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 import { upsertRecent } from '../recent-messages.ts';
-import type { Attachment } from '../../../groups/files/attachment.ts';
+import type { Attachment } from '../../../extensions/groups/files/attachment.ts';
 import type {
   PageSnapshot,
   DemoGraph,

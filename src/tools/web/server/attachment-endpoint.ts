@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { HearsayError } from '../../../base/errors.ts';
-import { attachmentOf, MAX_FILE_BYTES, type Attachment } from '../../../groups/files/attachment.ts';
-import { serveFile } from '../../../groups/files/streaming/http-file-handler.ts';
+import { attachmentOf, MAX_FILE_BYTES, type Attachment } from '../../../extensions/groups/files/attachment.ts';
+import { serveFile } from '../../../extensions/groups/files/streaming/http-file-handler.ts';
 import { HEADERS } from './static-files.ts';
 import type { PageSource } from '../page-protocol.ts';
 

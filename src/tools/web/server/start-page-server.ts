@@ -3,7 +3,7 @@ import { isObservable } from 'rxjs';
 import { expectObject } from '../../../base/argument-checks.ts';
 import { expect, type HearsayError } from '../../../base/errors.ts';
 import type { App } from '../../../node/running-app.ts';
-import { PAGE, type PageAddress } from '../../../node/control/controlled-node.ts';
+import { PAGE, type PageAddress } from '../../../extensions/control/controlled-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { gossiper } from '../../../node/topics/gossiper.ts';
 import { SavedGossipMessages } from '../saved-gossip-messages.ts';

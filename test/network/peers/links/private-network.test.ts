@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { Group, HearsayNode } from '../../../../src/index.ts';
 import { startNode } from '../../../../src/node/node.ts';
-import { people } from '../../../groups/support/friends.ts';
+import { people } from '../../../extensions/groups/support/friends.ts';
 import { newRemains, next } from '../../../support/nodes.ts';
 
 test('a member that nobody can dial finds the member at home again, though another friend let it in', async () => {

@@ -5,9 +5,9 @@ import { defineMarks, withGossip } from '../../../../src/index.ts';
 import { RUMORS_PATH } from '../../../../src/marks/reserved-paths.ts';
 import { MessageRouter } from '../../../../src/network/peers/wire/message-router.ts';
 import { ACK } from '../../../../src/runtime/exchange/rumor-frame-format.ts';
-import { Timed } from '../../../groups/support/timed.ts';
+import { Timed } from '../../../extensions/groups/support/timed.ts';
 import { FOURTH } from '../../../support/version.ts';
-import { friends, numbered } from '../../../wrapper/object/friend.ts';
+import { friends, numbered } from '../../../extensions/replicas/object/friend.ts';
 
 afterEach(() => {
   delete primitives().ed25519Preverify;

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import * as today from '../../../../src/index.ts';
-import { closedLater } from '../../../keepers/server/open/earlier-clients.ts';
+import { closedLater } from '../../../extensions/keepers/server/open/earlier-clients.ts';
 import { newDir } from '../../../store/keeper/embedded.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { EIGHTH, versionOf } from '../../../support/version.ts';

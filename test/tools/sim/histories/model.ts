@@ -5,10 +5,10 @@
  * An epoch ends when all devices have met, and agree. Two things that happen in one epoch may be concurrent. So the
  * model promises nothing of an act if a removal in the same epoch could have overruled it.
  */
-import type { Attachment } from '../../../../src/groups/files/attachment.ts';
-import type { GroupShell } from '../../../../src/groups/core/group-shell.ts';
-import type { Message } from '../../../../src/groups/group-types.ts';
-import type { Backup } from '../../../../src/groups/devices/backup/backup.ts';
+import type { Attachment } from '../../../../src/extensions/groups/files/attachment.ts';
+import type { GroupShell } from '../../../../src/extensions/groups/core/group-shell.ts';
+import type { Message } from '../../../../src/extensions/groups/group-types.ts';
+import type { Backup } from '../../../../src/extensions/devices/backup/backup.ts';
 import type { NodeEvent } from '../../../../src/network/peers/node-events.ts';
 import { TraceHash } from '../../../../src/tools/sim/trace-hash.ts';
 import type { Device, Open } from './device.ts';

@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { WebSocket } from 'ws';
 import type { PageCommand, PageUpdate, PageListener } from '../../../../src/tools/web/page-protocol.ts';
-import type { GroupFile } from '../../../../src/groups/files/file-api-interfaces.ts';
+import type { GroupFile } from '../../../../src/extensions/groups/files/file-api-interfaces.ts';
 import { MAX_COMMAND_BYTES, MAX_PAGES, serve, type PageServer } from '../../../../src/tools/web/server/page-server.ts';
 
 const KEY = 'the-key';

@@ -1,7 +1,7 @@
 /** Renders a message's attachments: images, audio and video inline, and other files as downloads. */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import type { Attachment } from '../../../../groups/files/attachment.ts';
+import type { Attachment } from '../../../../extensions/groups/files/attachment.ts';
 import type { MessageView } from '../../page-protocol.ts';
 import { addressOf, problem, progress } from '../ui-state.ts';
 import { bytes } from '../text-formatting.ts';

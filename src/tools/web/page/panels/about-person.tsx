@@ -4,7 +4,7 @@
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import type { Role } from '../../../../groups/group-types.ts';
+import type { Role } from '../../../../extensions/groups/group-types.ts';
 import { unheardText } from '../../group-event-wording.ts';
 import type { PersonView } from '../../page-protocol.ts';
 import { autoGroupCreatedMs } from '../../default-gossip-app.ts';

@@ -2,7 +2,7 @@
 import { signal, type Signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import type { StillThere } from '../../../../groups/devices/me-types.ts';
+import type { StillThere } from '../../../../extensions/devices/me-types.ts';
 import { restoredText, STALE_BACKUP_TEXT, stillThereText } from '../../group-event-wording.ts';
 import type { BackupDownload } from '../../page-protocol.ts';
 import { Devices } from './devices.tsx';

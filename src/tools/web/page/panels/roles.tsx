@@ -2,8 +2,8 @@
 import { computed, type ReadonlySignal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import type { Role } from '../../../../groups/group-types.ts';
-import type { RoleChange } from '../../../../node/control/role-change-requests.ts';
+import type { Role } from '../../../../extensions/groups/group-types.ts';
+import type { RoleChange } from '../../../../extensions/control/role-change-requests.ts';
 import type { GroupView } from '../../page-protocol.ts';
 import {
   followText,

@@ -5,7 +5,7 @@ import { JournalInDatabase } from '../../../../../src/store/journal/journal-in-d
 import type { Disk } from './disk.ts';
 import { machine } from './machine.ts';
 
-export { answerRequests, openControl } from '../../../../../src/node/control/browser-stub.ts';
+export { answerRequests, openControl } from '../../../../../src/extensions/control/browser-stub.ts';
 
 type Range = Partial<Record<'gt' | 'gte' | 'lt' | 'lte', Uint8Array>> & { reverse?: boolean; limit?: number };
 

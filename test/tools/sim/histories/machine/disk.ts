@@ -1,5 +1,5 @@
 /** The directory of one node, in memory. It can run full, lose its node between two writes, and be copied. */
-import type { StoredFile } from '../../../../../src/groups/files/storage/file-eviction.ts';
+import type { StoredFile } from '../../../../../src/extensions/groups/files/storage/file-eviction.ts';
 
 export interface FileOnDisk extends StoredFile {
   readonly hashes: Uint8Array;

@@ -8,41 +8,43 @@ export const EDGE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'restore-unblocks': {
     fault: 'A restore ends a block that is newer than its backup.',
     rows: [...RESTORE, 'block', '!noOutbox'],
-    changes: [['groups/devices/trust-settings-sync.ts', 'blocksIn(registers)', '{}']],
+    changes: [['extensions/devices/trust-settings-sync.ts', 'blocksIn(registers)', '{}']],
   },
   'restore-befriends': {
     fault: 'A restore brings back a friend or a label that the user has since removed.',
     rows: [...RESTORE, 'label', '!noOutbox'],
-    changes: [['groups/devices/backup/later-trust.ts', 'await this.#narrowFriends(origin, theirs)', '[]']],
+    changes: [['extensions/devices/backup/later-trust.ts', 'await this.#narrowFriends(origin, theirs)', '[]']],
   },
   'old-trust-untold': {
     fault: 'Nobody tells a restored app of the trust that it lacks.',
     rows: [...RESTORE, 'label'],
-    changes: [['groups/devices/me-handle.ts', '[this.#linking?.trust, this.#laterTrust]', '[this.#linking?.trust]']],
+    changes: [
+      ['extensions/devices/me-handle.ts', '[this.#linking?.trust, this.#laterTrust]', '[this.#linking?.trust]'],
+    ],
   },
   'recovered-reply-dropped': {
     fault: 'A restored phone sends a recovered reply without keeping it, so a second restore loses it.',
     rows: [...RESTORE, 'reply', '!noOutbox'],
-    changes: [['wrapper/items/core/recovery.ts', 'this.#adopt(sealed)', 'this.#resend(sealed)']],
+    changes: [['extensions/items/core/recovery.ts', 'this.#adopt(sealed)', 'this.#resend(sealed)']],
   },
   'itemless-app-drops-pokes': {
     fault: "An app without items discards the withdrawals and replies in its friends' outboxes.",
     rows: ['earlier=no-items', 'apart'],
     changes: [
-      ['outbox/reading/outbox-reader.ts', 'itemPokesAsRumors(entries, name, MAX_HOPS - 1)', '[]'],
+      ['extensions/outbox/reading/outbox-reader.ts', 'itemPokesAsRumors(entries, name, MAX_HOPS - 1)', '[]'],
       // The update would read them again.
-      ['outbox/outbox.ts', "this.#records.rewind(contextOf('pokes', topic))", NOTHING],
+      ['extensions/outbox/outbox.ts', "this.#records.rewind(contextOf('pokes', topic))", NOTHING],
     ],
   },
   'signed-item-refused': {
     fault: 'An app whose mark is not signed yet refuses the signed items of updated friends.',
     rows: ['earlier=unsigned'],
-    changes: [['wrapper/items/item-codec.ts', 'this.#signed.has(rumor.mark)', 'false']],
+    changes: [['extensions/items/item-codec.ts', 'this.#signed.has(rumor.mark)', 'false']],
   },
   'unsigned-hidden-silently': {
     fault: 'An update that adds `signed` hides the earlier items without an event.',
     rows: ['earlier=unsigned', 'post'],
-    changes: [['wrapper/items/item-notices.ts', 'this.#codec.lacksSignature(current)', 'false']],
+    changes: [['extensions/items/item-notices.ts', 'this.#codec.lacksSignature(current)', 'false']],
   },
   'accept-holds-silently': {
     fault: 'Nobody is told that `accept` has held up a message of a mark that the app did not know.',
@@ -52,7 +54,7 @@ export const EDGE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'removed-phone-unaware': {
     fault: 'A removed phone says that its message has left.',
     rows: [...RESTORE, 'lostReturns'],
-    changes: [['groups/devices/me-handle.ts', '!this.isRemoved(this.#port.our)', 'true']],
+    changes: [['extensions/devices/me-handle.ts', '!this.isRemoved(this.#port.our)', 'true']],
   },
   'deletes-without-lag': {
     fault: 'A clock that is hours ahead, and still passes a handshake, deletes items for good.',

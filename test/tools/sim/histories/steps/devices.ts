@@ -1,5 +1,5 @@
 /** Steps of a person with several devices, and with backups. */
-import type { StillThere } from '../../../../../src/groups/devices/me-types.ts';
+import type { StillThere } from '../../../../../src/extensions/devices/me-types.ts';
 import type { Device, Traits } from '../device.ts';
 import { expectErasedBackup } from '../erasure.ts';
 import type { Act } from '../model.ts';

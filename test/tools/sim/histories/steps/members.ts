@@ -1,5 +1,5 @@
 /** Steps that change who is in a group. */
-import type { AcceptOptions } from '../../../../../src/groups/group-manager.ts';
+import type { AcceptOptions } from '../../../../../src/extensions/groups/group-manager.ts';
 import { noteCut } from '../confirmed-changes.ts';
 import type { Device, Open } from '../device.ts';
 import type { Act, Admission, Data, Invitation, GroupModel } from '../model.ts';

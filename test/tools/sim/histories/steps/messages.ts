@@ -1,5 +1,5 @@
 /** Steps that write and read in a group. */
-import type { GroupFile } from '../../../../../src/groups/files/file-api-interfaces.ts';
+import type { GroupFile } from '../../../../../src/extensions/groups/files/file-api-interfaces.ts';
 import type { Open } from '../device.ts';
 import { machine } from '../machine/machine.ts';
 import { tokenOf, type Said } from '../model.ts';

@@ -1,5 +1,5 @@
 /** Steps that change roles and the owner. Only the histories of protocol v3 draw them. */
-import type { MemberRole } from '../../../../../src/groups/membership/membership-log.ts';
+import type { MemberRole } from '../../../../../src/extensions/groups/membership/membership-log.ts';
 import type { Device, Open } from '../device.ts';
 import { hasPersonalLinks } from '../personal-links.ts';
 import type { Terms } from '../roles-model.ts';

@@ -6,10 +6,11 @@
 /** In `src`. Only groups use `runtime/broadcast`. A link that fails loses nothing, so the network is left out. */
 export const GOSSIP_PATH = new RegExp(
   [
-    '^node/(topics/|tabs/|layered-app|waiting-invites)',
+    '^node/(topics/|layered-app|waiting-invites)',
     '^store/(?!database/)',
     '^runtime/(?!broadcast/)',
-    '^(wrapper|marks|outbox|pals|keepers|groups/devices)/',
+    '^(wrapper|marks|pals)/',
+    '^extensions/(items|replicas|outbox|keepers|devices|tabs)/',
     '^base/(limits|tracked-offers)',
   ].join('|'),
 );

@@ -1,11 +1,11 @@
 /** A bug that strikes once, in the middle of an event of any device: just after one of the calls that change a core. */
 import { GossipContext } from '../../../../../../src/wrapper/core/gossip-context.ts';
 import { GossipCore } from '../../../../../../src/wrapper/core/gossip-core.ts';
-import { ItemContext } from '../../../../../../src/wrapper/items/core/item-context.ts';
-import { ItemCore } from '../../../../../../src/wrapper/items/core/item-core.ts';
-import { Shares } from '../../../../../../src/wrapper/items/core/shares.ts';
-import { Table } from '../../../../../../src/wrapper/items/core/table.ts';
-import { ItemRun } from '../../../../../../src/wrapper/items/item-run.ts';
+import { ItemContext } from '../../../../../../src/extensions/items/core/item-context.ts';
+import { ItemCore } from '../../../../../../src/extensions/items/core/item-core.ts';
+import { Shares } from '../../../../../../src/extensions/items/core/shares.ts';
+import { Table } from '../../../../../../src/extensions/items/core/table.ts';
+import { ItemRun } from '../../../../../../src/extensions/items/item-run.ts';
 
 type Around = (call: () => unknown) => unknown;
 

@@ -1,0 +1,36 @@
+/**
+ * Removes a group member or a lost device on behalf of the web page and the command. For a member, both warn the user
+ * first if messages of offline members may be lost.
+ */
+import { HearsayError } from '../../base/errors.ts';
+import type { Group } from '../groups/group-types.ts';
+import type { Me, RemovalReport } from '../devices/me-types.ts';
+import type { PeerId } from '../../base/ids.ts';
+
+/** @returns the names of the offline members if they prevented the removal; empty on success */
+export function removeMember(
+  group: Pick<Group, 'remove'>,
+  person: PeerId,
+  now: boolean,
+  unfriend = false,
+): Promise<readonly string[]> {
+  return orAway(group.remove(person, { now, ...(unfriend && { unfriend }) }));
+}
+
+/** @returns the names of the offline members if they made the call fail; empty on success */
+export async function orAway(call: Promise<void>): Promise<readonly string[]> {
+  try {
+    await call;
+    return [];
+  } catch (error) {
+    const names = error instanceof HearsayError && error.code === 'HEARSAY_UNREACHABLE' ? error.value : undefined;
+    if (Array.isArray(names) && names.length > 0) return names as readonly string[];
+    throw error;
+  }
+}
+
+export async function removeDevice(me: Me, device: PeerId): Promise<RemovalReport> {
+  const result = await me.remove(device, { now: true });
+  const { unread, mayBeInNewerGroups, backups } = result;
+  return { stillThere: [...result], unread, mayBeInNewerGroups, backups };
+}

@@ -1,0 +1,40 @@
+/** Answers the command. `#requests` in package.json picks this file on Node, and browser-stub.ts elsewhere. */
+import { lazily } from '../../base/util/lazy-import.ts';
+import { KEEPER, type KeeperUsage } from '../keepers/wire.ts';
+import { topicOf } from '../../runtime/host/broadcast-registry.ts';
+import { PAGE, UP, type Answer, type ControlPort, type NodeParts, type PageAddress } from './controlled-node.ts';
+import type { RequestHandler } from './request-handler.ts';
+
+const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));
+
+/** The result may be called only once the node has started. */
+export function answerRequests(dir: string, parts: NodeParts): Answer {
+  const startedMs = performance.now();
+  let handler: RequestHandler | undefined;
+  return async (line) => {
+    const code = await loadHandler();
+    return (handler ??= new code.RequestHandler(controlPortOf(dir, parts), startedMs)).answer(line);
+  };
+}
+
+function controlPortOf(
+  dir: string,
+  { node, apps, host, networkLayer, groups, keeper, clock, network }: NodeParts,
+): ControlPort {
+  return {
+    dir,
+    node,
+    apps: () => new Map([...apps].filter(([, app]) => app.gossips)),
+    adjustable: () => new Map([...apps].filter(([name, app]) => name === UP || (app.gossips && !app.isGroup))),
+    groups: () => groups().registry.groups,
+    page: () => apps.get(PAGE)?.peek('/') as PageAddress | undefined,
+    outlook: () =>
+      networkLayer.outlook.map((each) => {
+        const name = groups().nameOf(each.peer);
+        return name === undefined ? each : { ...each, name };
+      }),
+    kept: () => host.peek(KEEPER, '/') as KeeperUsage | undefined,
+    keeper,
+    remote: { clock, router: networkLayer.router, topicOf: (agent) => topicOf(network, agent) },
+  };
+}

@@ -1,0 +1,80 @@
+/** Validates the options with which an app opens a group: its name, its schema, and its retention. */
+import { expectObject, nameInUse, optionsOf } from '../../../base/argument-checks.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import { isName, MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
+import { isSchema } from '../../../marks/schema-validation.ts';
+import type { Retention } from '../messages/message-store.ts';
+import type { GroupOptions } from '../group-types.ts';
+
+/** The default retention (our choice: a year of chat, with photos, which phones can afford). */
+export const DEFAULT_RETENTION: Retention = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function expectName(field: string, name: unknown): void {
+  if (typeof name !== 'string' || !isName(name))
+    throw bad(field, `to be the name of a group, 1 to ${MAX_NAME_BYTES} bytes`, name);
+}
+
+/**
+ * Reads the options of `node.group` and `node.accept`. A misplaced schema is an error, or nothing would be validated.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
+export function groupOptionsOf<Options extends GroupOptions>(given: Options | undefined): Partial<Options> {
+  const options = optionsOf(given);
+  if (options.schema === undefined)
+    for (const [field, value] of [['options', options] as const, ...Object.entries(options)])
+      if (isSchema(value) && ('~standard' in value || /^s[chk]+[aeh]*m|^valid/i.test(field)))
+        throw bad(field, 'to be written as `{ schema }`', 'a schema');
+  return options;
+}
+
+const KNOWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
+  options: ['schema', 'retention', 'keep', 'latest', 'files', 'claim', 'create', 'as', 'wait', 'mustSend'],
+  retention: ['messages', 'bytes'],
+  keep: ['messages', 'bytes'],
+  files: ['load', 'quota', 'keep'],
+};
+
+/** The names of options that have no effect. They are no error, since programs for earlier releases may pass them. */
+export function unknownOptionsIn(options: GroupOptions): readonly string[] {
+  const all: Readonly<Record<string, unknown>> = { ...options, options };
+  return Object.entries(KNOWN_OPTIONS).flatMap(([name, known]) =>
+    Object.keys(all[name] ?? {})
+      .filter((field) => !known.includes(field))
+      .map((field) => (name === 'options' ? field : `${name}.${field}`)),
+  );
+}
+
+/**
+ * Validates a group's options, and fills in the default retention.
+ * @returns {@link DEFAULT_RETENTION} itself if the options have no retention
+ * @param maxBytes the highest allowed value of `retention.bytes`
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
+export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Retention {
+  const name = nameInUse(options, 'retention', 'keep');
+  const { schema, [name]: keep = {}, latest, files = {} } = options;
+  if (schema !== undefined && !isSchema(schema))
+    throw bad('schema', 'to be a Standard Schema, such as one of zod', schema);
+  expectObject(name, keep);
+  expectObject('files', files);
+  nameInUse(files, 'quota', 'keep');
+  if (latest !== undefined) expectCount('latest', latest);
+  for (const [field, value] of Object.entries(files))
+    if (!Number.isSafeInteger(value) || value < 0) throw bad(`files.${field}`, 'to be a number of bytes', value);
+  for (const [field, value] of Object.entries(keep)) {
+    const max = field === 'bytes' ? maxBytes : Number.MAX_SAFE_INTEGER;
+    if (!Number.isSafeInteger(value) || value < 1 || value > max)
+      throw bad(`${name}.${field}`, `to be a whole number from 1 to ${max}`, value);
+  }
+  return options[name] === undefined ? DEFAULT_RETENTION : { ...DEFAULT_RETENTION, ...keep };
+}
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function expectCount(field: string, value: number): void {
+  if (!Number.isSafeInteger(value) || value < 1) throw bad(field, 'to be a whole number from 1', value);
+}
+
+function bad(field: string, rule: string, value: unknown): HearsayError {
+  return new HearsayError('HEARSAY_BAD_CONFIG', { field, rule, value });
+}

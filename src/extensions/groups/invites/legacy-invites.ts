@@ -1,0 +1,34 @@
+/**
+ * Migrates invites that release 0.1 saved in the agent `groups`. At the start they move to the node's table of
+ * invites, so their links still work.
+ */
+import { forget, type Effect } from '../../../base/agent.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { SavedInvite } from '../../../pals/invite-table.ts';
+
+interface LegacyInvite {
+  readonly group: string;
+  readonly isOwn: boolean;
+  readonly expiresMs: number;
+  readonly by?: PeerId;
+  readonly isOver?: boolean;
+}
+
+const PREFIX = 'invite/';
+
+/** The legacy invites in the current format, by the hashes of their tokens. */
+export function legacyInvites(saved: ReadonlyMap<string, unknown>): Readonly<Record<string, SavedInvite>> {
+  const read = (key: string): SavedInvite => {
+    const { group, isOwn, expiresMs, by, isOver } = saved.get(key) as LegacyInvite;
+    return { group: isOver === true ? null : group, isOwn, expiresMs, people: 1, by: by === undefined ? [] : [by] };
+  };
+  return Object.fromEntries(keysIn(saved).map((key) => [key.slice(PREFIX.length), read(key)]));
+}
+
+export function forgetLegacyInvites(saved: ReadonlyMap<string, unknown>): readonly Effect[] {
+  return keysIn(saved).map((key) => forget(key));
+}
+
+function keysIn(saved: ReadonlyMap<string, unknown>): readonly string[] {
+  return [...saved.keys()].filter((key) => key.startsWith(PREFIX));
+}

@@ -1,0 +1,43 @@
+/** Stores a keeper's data in the database of its node. Browser tabs never load this file. */
+import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
+import type { Store } from '../../../store/store.ts';
+import type { Agent } from '../../../base/agent.ts';
+import { keeperAgent, type KeeperDisk, type KeeperPort } from './keeper-agent.ts';
+import { KEPT } from './keeper-stores.ts';
+import type { MemberHostedStores } from './member-hosted-stores.ts';
+
+/** Like {@link KEPT}, for the data of members. */
+const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';
+
+/** Items and summaries are saved as raw bytes, and all other values as CBOR. */
+const isBytes = (key: string): boolean => key.startsWith('item/') || key.startsWith('summary/');
+
+export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'about' | 'devicesOf'>): Agent {
+  return keeperAgent({ disk: keeperDisk(store), ...friends });
+}
+
+/** The keeper agent that hosts stores for the members of this node's own groups. */
+export function keeperForMembers(store: Store, stores: Pick<MemberHostedStores, 'mayUse'>): Agent {
+  const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
+  return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, storeId) => stores.mayUse(peer, storeId) });
+}
+
+export function keeperDisk(store: Pick<Store, 'scanAgent' | 'readValues' | 'append'>, name: string = KEPT): KeeperDisk {
+  return {
+    load: () =>
+      store.scanAgent(name, (key, bytes) => ({
+        key,
+        value: isBytes(key) ? undefined : dataIn(bytes),
+        bytes: bytes.length,
+      })),
+    read: (keys) => store.readValues(name, keys),
+    write: (changes, isErasure) =>
+      new Promise((resolve, reject) => {
+        const saves = changes.map(({ key, value }) => ({
+          key,
+          value: isBytes(key) ? (value as Uint8Array | undefined) : value === undefined ? value : encodePayload(value),
+        }));
+        store.append({ agent: name, saves, isErasure }, (error) => (error === undefined ? resolve() : reject(error)));
+      }),
+  };
+}

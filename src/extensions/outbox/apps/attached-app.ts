@@ -1,0 +1,310 @@
+/** A running agent as the outbox uses it: its log of rumors, its first answers, and its intake. I/O adapter. */
+import type { AgentEvent, ObjectTask } from '../../../base/agent.ts';
+import type { BackupSource } from '../../../base/backup-records.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import { HALF_ID_BYTES, isHalfOf, writeHex, type PeerId } from '../../../base/ids.ts';
+import type { ObjectLog } from '../../../base/object-exchange.ts';
+import { STEMS_PEEK, STEMS_WIRE, type OutboxSurvey, type StemsView } from '../../../base/stems.ts';
+import { concat } from '../../../base/util/concat.ts';
+import { VERSION_SUFFIX } from '../../../marks/keyed-marks.ts';
+import { RUMORS_PATH } from '../../../marks/reserved-paths.ts';
+import { parseRumor, rumorId } from '../../../marks/rumor-format.ts';
+import { OutboxCursor } from '../../../runtime/exchange/outbox-cursor.ts';
+import { HOPS_AT, OFFER, recordOf } from '../../../runtime/exchange/rumor-frame-format.ts';
+import type { HostedAgent } from '../../../runtime/host/hosted-agent.ts';
+import type { LastingPokes } from '../../../runtime/host/lasting/lasting-pokes.ts';
+import type { AgentRumors } from '../../../runtime/host/rumors/agent-rumors.ts';
+import { Subscriber } from '../../../runtime/host/subscriptions/incoming-subscriptions.ts';
+import type { GossipConfig } from '../../../wrapper/config.ts';
+import { REPLY_RUMOR, TOMBSTONE_RUMOR } from '../../items/format/item-names.ts';
+import type { ReferenceEntry, RumorEntry } from '../format/entries.ts';
+import { MailedReplies } from '../mailbox/mailed-replies.ts';
+import type { MailedPoke } from '../mailbox/mailed-poke.ts';
+import { mailedStems } from '../mailbox/mailed-stems.ts';
+import type { OutboxPort } from '../outbox-port.ts';
+
+type Parts = HostedAgent & { readonly rumors: AgentRumors; readonly lasting: LastingPokes };
+
+const NOTHING = new Uint8Array(0);
+
+export class AttachedApp {
+  readonly name: string;
+  readonly topic: string;
+  readonly cursor: OutboxCursor;
+  readonly lasting: LastingPokes;
+  readonly #agent: Parts;
+  readonly #port: OutboxPort;
+  readonly #replies: MailedReplies;
+  /** The first answers so far for the pal who is being greeted. */
+  #greeting: { readonly pal: PeerId; readonly answers: RumorEntry[] } | undefined;
+  #afterTurn: (() => void)[] = [];
+  #isDetached = false;
+
+  constructor(agent: HostedAgent, port: OutboxPort) {
+    this.#agent = agent as Parts;
+    this.#port = port;
+    this.name = agent.name;
+    this.topic = agent.topic;
+    this.lasting = this.#agent.lasting;
+    this.#replies = new MailedReplies(this.lasting);
+    this.cursor = new OutboxCursor(this.#agent.rumors.exchange.parts);
+  }
+
+  /** `undefined` until the wrapper has reported it. */
+  get config(): GossipConfig | undefined {
+    return this.#agent.config as GossipConfig | undefined;
+  }
+
+  /** Set for an object whose log has every call, so that its first answers replace whatever a reader has missed. */
+  get log(): ObjectLog<ObjectTask> | undefined {
+    return this.#agent.rumors.objectExchange?.log;
+  }
+
+  get hasItems(): boolean {
+    return this.#agent.runner.traits.hasItems;
+  }
+
+  get offers(): AgentRumors['offers'] {
+    return this.#agent.rumors.offers;
+  }
+
+  /** An app that lacks its own items would forward them as a stranger's, and greet its friends without them. */
+  get isRecovering(): boolean {
+    return !this.#isDetached && this.offers.view?.isRecovering === true;
+  }
+
+  get backupSource(): BackupSource | undefined {
+    return this.#isDetached || this.isRecovering ? undefined : this.offers.view?.backupSource;
+  }
+
+  get mailed(): readonly MailedPoke[] {
+    const { stems } = this;
+    return stems === undefined ? this.#replies.all : [...this.#replies.all, ...mailedStems(stems)];
+  }
+
+  /** Set with `passWaitMs`. */
+  get stems(): StemsView | undefined {
+    const { runner } = this.#agent;
+    if (runner.traits.passWaitMs === undefined || this.#isDetached) return undefined;
+    return runner.peek(STEMS_PEEK) as StemsView | undefined;
+  }
+
+  /** Whether the agent has handled every rumor that has come. */
+  get hasHadAll(): boolean {
+    return this.isTaking && this.#agent.rumors.progress.isHanded;
+  }
+
+  get needsOrder(): boolean {
+    return this.#agent.rumors.needsOrder;
+  }
+
+  get isDetached(): boolean {
+    return this.#isDetached;
+  }
+
+  get isTaking(): boolean {
+    return !this.#isDetached && this.config !== undefined && this.#agent.rumors.isTaking && !this.isRecovering;
+  }
+
+  /** Whether a crash now would neither lose an event of the app, nor repeat a delivery. */
+  get isAtRest(): boolean {
+    return this.#isDetached || (this.#agent.runner.isIdle && this.#agent.rumors.isAtRest);
+  }
+
+  get isTelling(): boolean {
+    return !this.#isDetached && (this.config?.hops ?? 0) > 0 && this.#agent.rumors.exchange.sendHolds === 0;
+  }
+
+  /** Under `pass`, a push would name an author. */
+  get mayRing(): boolean {
+    return this.config?.pass === false;
+  }
+
+  /** Under `pass`, a forward must look like an own message. An object's confirmations wait for the outbox. */
+  get mayGather(): boolean {
+    return this.config?.pass === false && this.log === undefined && this.#agent.rumors.log?.isCongested !== true;
+  }
+
+  /** Whether a rumor is a reply or a withdrawal, or has a mark with `notify`. */
+  isUrgent(body: Uint8Array): boolean {
+    const rumor = parseRumor(body, Infinity);
+    if (typeof rumor === 'string' || rumor.mark === REPLY_RUMOR || rumor.mark === TOMBSTONE_RUMOR) return true;
+    return this.#agent.runner.traits.notifyingMarks.includes(rumor.mark.replace(VERSION_SUFFIX, ''));
+  }
+
+  set readsOutbox(reads: (peer: PeerId) => boolean) {
+    this.#agent.rumors.exchange.peers.readsOutbox = reads as (id: string) => boolean;
+  }
+
+  takesPoke(mark: string): boolean {
+    return this.#agent.open.pokes.includes(mark);
+  }
+
+  isSubscriber(pal: PeerId): boolean {
+    return this.#agent.rumors.exchange.known(pal)?.isSubscriber === true;
+  }
+
+  /** The number of records that this pal's link has brought; `undefined` without a subscription. */
+  receivedFrom(pal: PeerId): number | undefined {
+    const peer = this.#agent.rumors.exchange.known(pal);
+    return peer?.isSubscribedTo === true ? peer.received : undefined;
+  }
+
+  hasBacklog(pal: PeerId): boolean {
+    return this.#agent.rumors.exchange.known(pal)?.hasBacklog === true;
+  }
+
+  /** Whether a link to this pal brings, or has brought, its first answers. */
+  hasMet(pal: PeerId): boolean {
+    if (this.#agent.rumors.exchange.known(pal)?.isSubscribedTo !== true) return false;
+    return this.log === undefined || this.#agent.runner.traits.wrapped?.progress()?.pagingOf(pal) === 'done';
+  }
+
+  lacks(id: Uint8Array): boolean {
+    return this.#agent.rumors.exchange.lacks(id);
+  }
+
+  isBodyOf(id: Uint8Array, body: Uint8Array): boolean {
+    const rumor = parseRumor(body, Infinity);
+    return typeof rumor !== 'string' && isHalfOf(rumorId(this.name, rumor.mark, rumor.payload), id, 0);
+  }
+
+  /** @returns whether the app has handled the survey */
+  surveyed(data: OutboxSurvey): Promise<boolean> {
+    const sign = { type: 'fact', mark: 'survey', data } as const;
+    const event = { handler: 'onAgent', wire: STEMS_WIRE, sign, src: this.#port.our, bytes: 0 } as const;
+    return new Promise((resolve) =>
+      this.#agent.runner.enqueue({ ...event, answer: (refused) => resolve(refused === undefined) }),
+    );
+  }
+
+  report(event: AgentEvent): void {
+    this.#agent.report(event);
+  }
+
+  /** Rumors have left the log before a relay had them. */
+  reportUnsent(count: number): void {
+    this.#port.events.emit({ type: 'outbox-trimmed', agent: this.name, reason: 'size', count });
+  }
+
+  /** A turn saves the cursor, and reviews `app.status`. */
+  scheduleTurn(): void {
+    if (!this.#isDetached) this.#agent.scheduleTurn();
+  }
+
+  /** Resolves after the agent's next turn, which somebody else has requested or will. */
+  nextTurn(): Promise<void> {
+    return this.#isDetached ? Promise.resolve() : new Promise((resolve) => this.#afterTurn.push(resolve));
+  }
+
+  turned(): void {
+    if (this.#afterTurn.length > 0) for (const resolve of this.#afterTurn.splice(0)) resolve();
+  }
+
+  detach(): void {
+    this.#isDetached = true;
+    this.turned();
+  }
+
+  /** `undefined` if the log no longer has the rumor, or must not send it. */
+  async bodyOf(id: string): Promise<Uint8Array | undefined> {
+    while (!this.#isDetached) {
+      const body = this.offers.view?.bodyOf(id) ?? this.cursor.bodyOf(halfOf(id));
+      if (body !== undefined) return body ?? undefined;
+      await this.nextTurn();
+    }
+    return undefined;
+  }
+
+  /** A friend's rumors are safe at the relay, so they wait there while they could push others out of the log. */
+  mustPause(writer: PeerId): boolean {
+    const { log, outbox } = this.#agent.rumors;
+    return this.isTaking && log?.isCongested === true && outbox?.reaches(writer) === true;
+  }
+
+  /**
+   * Gives the exchange rumors from a friend's outbox, as if a link had brought them. A reference can only raise the
+   * hops of a rumor that is known.
+   * @returns whether they are on disk. The agent has then handled them, unless it is a target that waits
+   */
+  async receive(writer: PeerId, entries: readonly (RumorEntry | ReferenceEntry)[]): Promise<boolean> {
+    const { exchange, incoming } = this.#agent.rumors;
+    if (entries.length === 0 || !this.isTaking) return this.isTaking;
+    const outcome = { isTaken: false };
+    const take = (frame: Uint8Array): void => {
+      if (!this.isTaking) return;
+      exchange.receiveStored(this.#agent.rumors.peer(writer), frame, this.#port.clock.now());
+      outcome.isTaken = true;
+    };
+    try {
+      incoming.add(concat(entries.map(recordFor)), take, () => undefined);
+    } catch (error) {
+      // The records are well-formed, so the disk has fallen behind.
+      if (!(error instanceof RangeError)) throw error;
+    }
+    await new Promise<void>((resolve) => incoming.afterAll(resolve));
+    this.scheduleTurn();
+    const { last } = exchange;
+    while (exchange.parts.log.written < last && !this.#isDetached) await this.nextTurn();
+    await new Promise<void>((resolve) => this.#agent.rumors.barrier(resolve));
+    return outcome.isTaken && exchange.parts.log.written >= last;
+  }
+
+  /**
+   * A pal's first answers to a subscription, page by page. An agent's `onWatch` and `onLeave` run in the
+   * pal's name. `failed` ends the pages if the agent could not answer, and `unreadable` if the disk could not.
+   */
+  async *firstAnswers(pal: PeerId): AsyncGenerator<readonly RumorEntry[] | 'failed' | 'unreadable'> {
+    const { log } = this;
+    if (log === undefined) return yield await this.#watchAs(pal);
+    try {
+      for (const page of log.offersTo(pal))
+        yield this.isTelling ? page.map(({ id, body, hops }) => rumorEntry(id, body, hops)) : 'failed';
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      yield 'unreadable';
+    }
+  }
+
+  /** @returns whether the answer belongs to a greeting */
+  answered(to: PeerId, id: string, body: Uint8Array, hops: number): boolean {
+    if (this.#greeting?.pal !== to) return false;
+    this.#greeting.answers.push(rumorEntry(id, new Uint8Array(body), hops));
+    return true;
+  }
+
+  async #watchAs(pal: PeerId): Promise<readonly RumorEntry[] | 'failed'> {
+    const { host } = this.#port;
+    const answers: RumorEntry[] = [];
+    const subscriber = new Subscriber(pal, RUMORS_PATH, { fact: () => undefined, kicked: () => undefined });
+    this.#greeting = { pal, answers };
+    const error = await new Promise<Error | 'kicked' | undefined>((resolve) => {
+      subscriber.onEnd((how) => resolve(how === 'kicked' ? how : undefined));
+      host.watchLocal(this.name, subscriber, (_refused, failure) => resolve(failure));
+    });
+    // The first values of an Observable are events of their own.
+    await new Promise<void>((resolve) => host.afterOwn(this.name, resolve));
+    this.#greeting = undefined;
+    subscriber.end();
+    // A handler that throws would throw again, and is reported. A kick ahead of the answer is a restart.
+    const isPassing = error === 'kicked' || (error as HearsayError | undefined)?.code === 'HEARSAY_STORE_FAILED';
+    return isPassing || !this.isTelling ? 'failed' : answers;
+  }
+}
+
+export function halfOf(id: string): Uint8Array {
+  const half = new Uint8Array(HALF_ID_BYTES);
+  writeHex(id, half, 0, HALF_ID_BYTES);
+  return half;
+}
+
+function rumorEntry(id: string, body: Uint8Array, hops: number): RumorEntry {
+  return { type: 'rumor', id: halfOf(id), hops, body };
+}
+
+function recordFor(entry: RumorEntry | ReferenceEntry): Uint8Array {
+  const record = recordOf(entry.id, entry.type === 'rumor' ? entry.body : NOTHING);
+  if (entry.type === 'reference') record[0] = OFFER;
+  record[HOPS_AT] = entry.hops;
+  return record;
+}

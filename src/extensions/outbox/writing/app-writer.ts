@@ -1,0 +1,501 @@
+/** Puts one running app's rumors, first answers and lasting pokes into its own chains. I/O adapter. */
+import type { Clock } from '../../../base/clock.ts';
+import { primitives } from '../../../base/crypto/index.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { HEAD_POKE, OWN_POKE } from '../../../marks/reserved-paths.ts';
+import type { TakenRumor, Taking } from '../../../runtime/exchange/outbox-cursor.ts';
+import type { Delivery, LastingPoke } from '../../../runtime/host/lasting/lasting-poke-table.ts';
+import { halfOf, type AttachedApp } from '../apps/attached-app.ts';
+import { BODY_WIDTH, type BodyUploads } from './body-uploads.ts';
+import { draftsOf, groupBy, sharedDrafts, type Addressed } from '../core/drafts.ts';
+import { LateAnswers, takenRumor } from '../core/late-answers.ts';
+import { MAX_CHAIN_BYTES, type OwnChain } from '../core/own-chain.ts';
+import { hexOf, RUMOR_LIFE_MS } from '../core/read-position.ts';
+import { BODY_KEY_BYTES } from '../format/body.ts';
+import { encodeEntries, entriesIn, type AgainEntry, type ReferenceEntry, type RumorEntry } from '../format/entries.ts';
+import { contextOf } from '../format/outbox-keys.ts';
+import { Gathering, MAX_GATHERED, MAX_GATHERED_BYTES } from './gathering.ts';
+import { greetingFor, type Greeting } from './greeting.ts';
+import { inParallel } from '../relays/in-parallel.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { AppRecord, OutboxRecords } from '../saved/outbox-records.ts';
+import type { Rings } from '../push/rings.ts';
+import { RestingHeads } from './resting-heads.ts';
+import { isVersion, listed } from './rumor-lister.ts';
+
+/** How a step has ended. `more`: it has left work for the next round. `full` and `failed` are tried again later. */
+export type Outcome = 'done' | 'more' | 'full' | 'failed';
+
+/** One round takes about this much, so that small messages never wait long behind large ones (our choice). */
+const ROUND_BYTES: number = 1024 * 1024;
+/** A rumor that only subscribers lack waits this long for their Acks, which come within a second (our choice). */
+const ACK_WAIT_MS = 3_000;
+/** A reader's requests are answered this often at most, since each may cost a whole log (our choice). */
+export const AGAIN_MS = 600_000;
+
+export class AppWriter {
+  readonly app: AttachedApp;
+  readonly uploads: BodyUploads;
+  readonly rumors: OwnChain;
+  readonly pokes: OwnChain;
+  readonly late: LateAnswers = new LateAnswers();
+  readonly gathering: Gathering;
+  readonly #record: AppRecord;
+  readonly #records: OutboxRecords;
+  readonly #clock: Clock;
+  readonly #rings: Rings;
+  readonly #heads: RestingHeads;
+  #admitted: ReadonlySet<PeerId> = new Set();
+  #greetable: readonly PeerId[] = [];
+  #ungreeted: readonly PeerId[] = [];
+  /** The pals who were barred at some time during this round. */
+  readonly #barred = new Set<PeerId>();
+  /** The pals whose first answers did not fit the relay. They wait for a retry. */
+  readonly #cutShort = new Set<PeerId>();
+  readonly #answeredMs = new Map<PeerId, number>();
+
+  constructor(
+    app: AttachedApp,
+    uploads: BodyUploads,
+    record: AppRecord,
+    records: OutboxRecords,
+    clock: Clock,
+    rings: Rings,
+  ) {
+    this.app = app;
+    this.uploads = uploads;
+    this.rumors = records.chain(contextOf('rumors', app.topic));
+    this.pokes = records.chain(contextOf('pokes', app.topic));
+    this.gathering = new Gathering(clock.now());
+    this.#record = record;
+    this.#records = records;
+    this.#clock = clock;
+    this.#rings = rings;
+    this.#heads = new RestingHeads(app, this.pokes, record, records);
+    this.#greetOwed();
+  }
+
+  get admitted(): readonly PeerId[] {
+    return [...this.#admitted];
+  }
+
+  get isDue(): boolean {
+    const hasKeys = this.#mayWrite && this.uploads.references.toList.length > 0;
+    return this.#postable().length > 0 || this.#hasRumors || this.#hasAnswers || hasKeys;
+  }
+
+  get isGathering(): boolean {
+    return this.gathering.isOn(this.#clock.now());
+  }
+
+  get hasCutShort(): boolean {
+    return this.app.isTelling && this.#ungreeted.some((pal) => this.#cutShort.has(pal));
+  }
+
+  /** When the next request of a reader may be answered. */
+  get nextAnswerMs(): number {
+    return Math.min(...Object.keys(this.#record.asked).map((pal) => this.#answerableMs(pal as PeerId)));
+  }
+
+  /** The pals for whom a relay has everything. */
+  get served(): readonly PeerId[] {
+    const isKept = this.app.cursor.isAtEnd && this.rumors.isConfirmed && this.uploads.references.unconfirmed === 0;
+    return isKept && this.app.isTelling ? this.#record.greeted.filter((pal) => !this.#record.partly.includes(pal)) : [];
+  }
+
+  /** @param admitted the pals that `tell` admits now */
+  review(admitted: ReadonlySet<PeerId>, mayGreet: (pal: PeerId) => boolean): void {
+    for (const pal of this.#admitted) if (!admitted.has(pal)) this.#barred.add(pal);
+    for (const pal of [...this.#cutShort, ...this.#answeredMs.keys()].filter((one) => !admitted.has(one))) {
+      this.#cutShort.delete(pal);
+      this.#answeredMs.delete(pal);
+    }
+    this.#admitted = admitted;
+    this.#greetable = this.admitted.filter(mayGreet);
+    const { greeted } = this.#record;
+    this.#setGreeted(greeted.every(mayGreet) ? greeted : greeted.filter(mayGreet));
+    this.#heads.trustChanged();
+  }
+
+  /** Call it at the end of each of the app's turns. */
+  turn(): void {
+    this.#noteServedLinks();
+    this.#heads.turn();
+    this.#gather();
+  }
+
+  /** A link that has brought a pal an object's whole log makes a greeting needless. */
+  #noteServedLinks(): void {
+    const { log } = this.app;
+    const served = this.#ungreeted.filter(
+      (pal) => log !== undefined && this.app.isSubscriber(pal) && log.isServed(pal),
+    );
+    if (served.length > 0) this.#setGreeted([...this.#record.greeted, ...served]);
+  }
+
+  asked(reader: PeerId, { hasGap, ids }: AgainEntry): void {
+    if (!this.#admitted.has(reader)) return;
+    this.#record.asked[reader] = { hasGap, ids };
+    this.#records.appChanged(this.app.topic);
+  }
+
+  /** Takes an answer for an absent pal that is no part of a greeting. */
+  answeredLate(to: PeerId, rumor: RumorEntry): void {
+    const { owed = [], greeted } = this.#record;
+    if (!this.#admitted.has(to)) return;
+    if (!this.late.add(to, rumor)) return this.#setGreeted(greeted.filter((pal) => pal !== to));
+    if (owed.includes(to)) return;
+    this.#record.owed = [...owed, to];
+    this.#records.appChanged(this.app.topic);
+    this.#records.write();
+  }
+
+  async writeLateAnswers(sessions: readonly KeeperSession[]): Promise<Outcome> {
+    if (!this.#mayWrite || this.#record.owed === undefined) return 'done';
+    const outcome = await this.#add(this.late.take(), sessions);
+    if (outcome === 'failed') this.#greetOwed();
+    else if (this.late.size === 0) this.#record.owed = undefined;
+    this.#records.appChanged(this.app.topic);
+    return outcome;
+  }
+
+  async writeOffers(sessions: readonly KeeperSession[]): Promise<Outcome> {
+    const offers = this.#mayWrite ? this.app.offers.unposted(ROUND_BYTES) : [];
+    if (offers.length === 0) return 'done';
+    const rumors = offers.map((offer) => takenRumor({ ...offer, id: halfOf(offer.id) }));
+    const outcome = await this.#add(rumors, sessions);
+    if (outcome !== 'failed') this.#ringReaders(rumors);
+    if (outcome === 'failed' || !(await this.#records.save())) return 'failed';
+    this.app.offers.posted(offers);
+    return this.app.offers.hasUnposted ? 'more' : outcome;
+  }
+
+  beginRound(isClosing: boolean): void {
+    this.#barred.clear();
+    if (isClosing) this.gathering.end();
+    this.#gather();
+  }
+
+  async writePokes(): Promise<Outcome> {
+    const deliveries = this.#postable();
+    const addressed = [...groupBy(deliveries, ({ poke }) => poke)].map(([poke, same]) => ({
+      entry: { type: 'poke', mark: poke.mark, payload: poke.payload } as const,
+      to: this.#readersOf(poke, same),
+      untilMs: poke.untilMs,
+    }));
+    for (const draft of draftsOf(addressed)) this.pokes.add(draft, this.#clock.now());
+    this.#ring('pokes', this.app.lasting.takeRings(deliveries));
+    if (!(await this.#records.save())) return 'failed';
+    this.app.lasting.posted(deliveries);
+    return 'done';
+  }
+
+  /** Call it after each upload. */
+  uploaded(): void {
+    if (this.pokes.isConfirmed) this.#heads.rest(this.app.lasting.postedHaveLeft(), this.#admitted);
+    this.app.scheduleTurn();
+  }
+
+  /** @param isClosing nobody waits for Acks any more */
+  async writeRumors(sessions: readonly KeeperSession[], isClosing: boolean): Promise<Outcome> {
+    if (!this.#hasRumors) return 'done';
+    const takings = await this.#take(isClosing);
+    const rumors = takings.flatMap((taking) => taking.rumors);
+    const outcome = await this.#add(rumors, sessions, this.app.log === undefined);
+    if (outcome !== 'failed') this.#ringReaders(rumors);
+    if (outcome !== 'failed') this.#reportLosses(takings);
+    const late = new Set(takings.flatMap((taking) => [...taking.late]));
+    if (late.size > 0) this.#setGreeted(this.#record.greeted.filter((pal) => !late.has(pal)));
+    if (outcome !== 'failed') this.#saveBypassed();
+    // The envelopes go to disk before the cursor does.
+    const isSaved = (await this.#records.save()) && outcome !== 'failed';
+    for (const taking of takings) taking.end(isSaved);
+    // A turn saves the cursor. A visit that ends during the upload would otherwise take these rumors again.
+    this.app.scheduleTurn();
+    if (!isSaved) return 'failed';
+    if (takings.at(-1)?.stop !== undefined) return 'more';
+    if (rumors.length > 0 && this.app.mayGather) this.gathering.wrote(this.#clock.now());
+    return outcome;
+  }
+
+  /** Tells readers that rumors for them are gone. */
+  reportLoss(count: number, to: readonly PeerId[] = this.admitted): void {
+    this.#addAll([{ entry: { type: 'lost', count }, to, untilMs: this.#clock.now() + RUMOR_LIFE_MS }]);
+  }
+
+  #reportLosses(takings: readonly Taking[]): void {
+    const lost = takings.reduce((sum, taking) => sum + taking.lost, 0);
+    const unlisted = takings.find((taking) => taking.unlisted !== undefined)?.unlisted;
+    if (lost > 0) this.reportLoss(lost);
+    for (const [pal, count] of unlisted?.byReader ?? []) this.reportLoss(count, [pal as PeerId]);
+    if (lost > 0 || unlisted !== undefined) this.app.reportUnsent(lost + (unlisted?.count ?? 0));
+  }
+
+  /** Lists the rumors again whose bodies a reader could not get, and makes the reader due for first answers. */
+  async answerRequests(sessions: readonly KeeperSession[]): Promise<Outcome> {
+    for (const [key, request] of this.#mayWrite ? Object.entries(this.#record.asked) : []) {
+      const reader = key as PeerId;
+      if (this.#answerableMs(reader) > this.#clock.now()) continue;
+      for (const id of request.ids) this.uploads.doubt(hexOf(id), sessions);
+      const rumors = await this.#listedFor(reader, new Set(request.ids.map(hexOf)));
+      if ((await this.#add(rumors, sessions)) === 'failed') return 'failed';
+      if (this.#record.asked[reader] === request) delete this.#record.asked[reader];
+      this.#answeredMs.set(reader, this.#clock.now());
+      const isAnswered = !request.hasGap && rumors.length === request.ids.length;
+      this.#setGreeted(this.#record.greeted.filter((pal) => isAnswered || pal !== reader));
+      this.#records.appChanged(this.app.topic);
+    }
+    return 'done';
+  }
+
+  /** Gives the remaining readers of a placeholder its key, once a relay has the body or its erasure. */
+  listWithheld(): Outcome {
+    const { references } = this.uploads;
+    const due = new Set(this.#mayWrite ? references.toList : []);
+    if (due.size === 0) return 'done';
+    const addressed: Addressed[] = [];
+    const counted = new Set<string>();
+    for (const envelope of this.rumors.envelopes)
+      for (const entry of entriesIn(envelope.content).filter((one) => one.type === 'reference')) {
+        const id = hexOf(entry.id);
+        const known = due.has(id) ? references.of(id) : undefined;
+        if (known === undefined || primitives().isSame(known.key, entry.key)) continue;
+        const isOwn = known.withheld === 'own' && !counted.has(id);
+        const to = this.rumors.readersOf(envelope);
+        const { untilMs } = envelope;
+        // Readers take plain envelopes as one list, in which the placeholder would hold up its own key.
+        addressed.push({ entry: { type: 'lost', count: 0 }, to, untilMs });
+        addressed.push({ entry: { ...entry, key: known.key }, to, untilMs, isOwn });
+        counted.add(id);
+      }
+    this.#addAll(addressed, true);
+    // A reader asks for each body only once, and an object's first answers have what the log has lost since.
+    if (this.uploads.hasGivenUp && this.app.log !== undefined) this.#setGreeted([]);
+    for (const id of due) references.update(id, { withheld: undefined });
+    return 'more';
+  }
+
+  async greet(sessions: readonly KeeperSession[], isRetry: boolean): Promise<Outcome> {
+    if (isRetry && this.#mayWrite) await this.#retryGreeting(sessions);
+    const greetings = new Map<PeerId, Greeting>();
+    let outcome: Outcome = 'done';
+    let bytes = 0;
+    for (const pal of this.#mayWrite ? this.#toGreet() : []) {
+      const greeting = bytes < ROUND_BYTES ? await greetingFor(pal, this.app, this.uploads, sessions) : 'more';
+      if (greeting === undefined || greeting === 'more') {
+        outcome = greeting ?? 'failed';
+        break;
+      }
+      greetings.set(pal, greeting);
+      bytes += greeting.bytes;
+    }
+    this.#addGreetings([...greetings].filter(([pal]) => this.#isAdmitted(pal)));
+    return outcome === 'done' && this.hasCutShort ? 'full' : outcome;
+  }
+
+  /** One greeting shows whether there is room again. Another partial one would only take more. */
+  async #retryGreeting(sessions: readonly KeeperSession[]): Promise<void> {
+    const pal = [...this.#cutShort].find((one) => !this.app.isSubscriber(one));
+    const greeting = pal && (await greetingFor(pal, this.app, this.uploads, sessions));
+    if (greeting?.lacks !== 'room') this.#cutShort.clear();
+  }
+
+  /** A chain that is confirmed has room, since each round begins by trimming it. */
+  get #mayWrite(): boolean {
+    return this.app.isTelling && (this.rumors.bytes <= MAX_CHAIN_BYTES || this.rumors.isConfirmed);
+  }
+
+  get #hasRumors(): boolean {
+    const { cursor } = this.app;
+    return this.#mayWrite && ((cursor.isDue && !this.isGathering) || cursor.hasBypassed(this.#admitted));
+  }
+
+  #saveBypassed(): void {
+    const { bypassed } = this.app.cursor;
+    if (JSON.stringify(bypassed) === JSON.stringify(this.#record.bypassed ?? {})) return;
+    this.#record.bypassed = Object.keys(bypassed).length > 0 ? bypassed : undefined;
+    this.#records.appChanged(this.app.topic);
+  }
+
+  /** Whether offers, first answers or late ones are due. */
+  get #hasAnswers(): boolean {
+    if (!this.#mayWrite) return false;
+    const isAsked = this.nextAnswerMs <= this.#clock.now();
+    return isAsked || this.app.offers.hasUnposted || this.late.size > 0 || this.#toGreet().length > 0;
+  }
+
+  #gather(): void {
+    if (this.isGathering && !this.#mayAllWait()) this.gathering.end();
+    if (this.isGathering) this.app.lasting.gather(this.#postable().filter(({ poke }) => poke.mayWait === true));
+    else this.app.lasting.endGathering();
+  }
+
+  /** Anything else takes the forwards along, since it may refer to them. Records for own devices come first anyway. */
+  #mayAllWait(): boolean {
+    const forwards = this.app.cursor.forwards(MAX_GATHERED);
+    if (forwards === undefined || !this.app.mayGather || this.#hasAnswers) return false;
+    return (
+      forwards.reduce((sum, { length }) => sum + length, 0) <= MAX_GATHERED_BYTES &&
+      !forwards.some((body) => this.app.isUrgent(body)) &&
+      this.#postable().every(({ poke }) => poke.mayWait === true || poke.mark === OWN_POKE)
+    );
+  }
+
+  /** Their late answers are no longer in RAM. */
+  #greetOwed(): void {
+    const { owed = [], greeted } = this.#record;
+    if (owed.length > 0) this.#setGreeted(greeted.filter((pal) => !owed.includes(pal)));
+    this.#record.owed = undefined;
+  }
+
+  #ringReaders(rumors: readonly Pick<TakenRumor, 'id' | 'readers'>[]): void {
+    const { notices } = this.#records;
+    const noticed = rumors.filter(({ id }) => notices.all.size > 0 && notices.delete(hexOf(id)));
+    this.#ring('rumors', noticed.flatMap(({ readers }) => [...readers.values()].flat()) as PeerId[]);
+  }
+
+  #ring(kind: 'rumors' | 'pokes', peers: readonly PeerId[]): void {
+    if (peers.length > 0 && this.app.mayRing) this.#rings.afterChain(contextOf(kind, this.app.topic), peers);
+  }
+
+  #isAdmitted(pal: PeerId): boolean {
+    return this.#admitted.has(pal) && !this.#barred.has(pal);
+  }
+
+  /** A subscriber is greeted once it has left, since its link may have ended before the first answers did. */
+  #toGreet(): readonly PeerId[] {
+    if (this.app.isRecovering) return [];
+    return this.#ungreeted.filter((pal) => !this.app.isSubscriber(pal) && !this.#cutShort.has(pal));
+  }
+
+  #answerableMs(reader: PeerId): number {
+    return Math.min(this.#answeredMs.get(reader) ?? -Infinity, this.#clock.now()) + AGAIN_MS;
+  }
+
+  /** A stranger would need the outbox's secret, which only friends get. */
+  #postable(): readonly Delivery[] {
+    const { contacts } = this.#records;
+    return this.app.lasting.unposted.filter(
+      ({ peer, poke }) => poke.agent === this.app.name && contacts.of(peer).pal !== undefined,
+    );
+  }
+
+  /** A head also goes to the friends whom a link has brought it, so that all heads share an envelope. */
+  #readersOf({ mark, audience }: LastingPoke, due: readonly Delivery[]): readonly PeerId[] {
+    const lacking = new Set(due.map(({ peer }) => peer));
+    if (mark !== HEAD_POKE) return [...lacking];
+    return [...new Set(audience)].filter((peer) => lacking.has(peer) || this.#isAdmitted(peer));
+  }
+
+  #setGreeted(greeted: readonly PeerId[]): void {
+    const known = new Set(greeted);
+    this.#ungreeted = this.#greetable.filter((pal) => !known.has(pal));
+    if (greeted === this.#record.greeted) return;
+    this.#record.greeted = [...known];
+    this.#record.partly = this.#record.partly.filter((pal) => known.has(pal));
+    this.#records.appChanged(this.app.topic);
+  }
+
+  #addGreetings(greetings: readonly (readonly [PeerId, Greeting])[]): void {
+    if (greetings.length === 0) return;
+    const nowMs = this.#clock.now();
+    const contents = greetings.flatMap(([pal, { entries }]) =>
+      entries.length === 0 ? [] : [[pal, encodeEntries(entries)] as const],
+    );
+    for (const draft of sharedDrafts(new Map(contents), nowMs + RUMOR_LIFE_MS)) this.rumors.add(draft, nowMs);
+    const lacking = (what: Greeting['lacks']): readonly PeerId[] =>
+      greetings.filter(([, { lacks }]) => lacks === what).map(([pal]) => pal);
+    for (const pal of lacking('room')) this.#cutShort.add(pal);
+    this.#record.partly = [...this.#record.partly, ...lacking('size')];
+    this.#setGreeted([...this.#record.greeted, ...lacking(undefined), ...lacking('size')]);
+  }
+
+  async #take(isClosing: boolean): Promise<readonly Taking[]> {
+    const takings: Taking[] = [];
+    for (let maxBytes = ROUND_BYTES; ; await this.app.nextTurn()) {
+      const nowMs = this.#clock.now();
+      const recentMs = isClosing ? Infinity : nowMs - ACK_WAIT_MS;
+      const taking = this.app.cursor.take({
+        admitted: this.admitted,
+        maxBytes,
+        oldestMs: nowMs - RUMOR_LIFE_MS,
+        recentMs,
+        // A page that has a link may be hidden.
+        onArrived: this.#records.notices.all.size === 0 ? undefined : (rumor) => this.#ringReaders([rumor]),
+      });
+      takings.push(taking);
+      for (const { body } of taking.rumors) maxBytes -= body.length;
+      if (taking.stop !== 'loading' || !this.app.isTelling) return takings;
+    }
+  }
+
+  /** The rumors among these that an envelope lists for this reader, and that the log still has. */
+  async #listedFor(reader: PeerId, ids: ReadonlySet<string>): Promise<readonly TakenRumor[]> {
+    const found = new Map<string, ReferenceEntry>();
+    for (const envelope of ids.size === 0 ? [] : this.rumors.envelopes)
+      for (const entry of this.rumors.readersOf(envelope).includes(reader) ? entriesIn(envelope.content) : [])
+        if (entry.type === 'reference' && ids.has(hexOf(entry.id))) found.set(hexOf(entry.id), entry);
+    const rumors: TakenRumor[] = [];
+    for (const [name, { id, hops }] of found) {
+      const body = await this.app.bodyOf(name);
+      if (body !== undefined) rumors.push({ id, body, isOwn: false, readers: new Map([[hops, [reader]]]) });
+    }
+    return rumors;
+  }
+
+  /** @param isOrdered each reader must get its rumors in this order */
+  async #add(rumors: readonly TakenRumor[], sessions: readonly KeeperSession[], isOrdered = false): Promise<Outcome> {
+    await this.uploads.check(
+      rumors.map(({ id }) => hexOf(id)),
+      sessions,
+    );
+    const all = await inParallel(rumors, BODY_WIDTH, async (rumor) => {
+      const { id, body, readers } = rumor;
+      return [
+        rumor,
+        await listed({ type: 'rumor', id, body, hops: Math.max(...readers.keys()) }, this.uploads, sessions),
+      ] as const;
+    });
+    if (all.some(([, { state }]) => state === 'failed')) return 'failed';
+    const untilMs = this.#clock.now() + RUMOR_LIFE_MS;
+    const addressed: Addressed[] = [];
+    for (const [{ id, body, isOwn, readers }, listing] of all) {
+      if (!('entry' in listing)) continue;
+      // The app sends a tombstone only to those whom it has admitted itself. An inviter gets items when it is greeted.
+      const isForAll = this.#greetable.length === this.#admitted.size || !isVersion(body);
+      const placeholder = listing.state === 'full' ? { key: this.#withhold(hexOf(id), isOwn) } : {};
+      for (const [at, [hops, to]] of [...readers].entries())
+        addressed.push({
+          entry: { ...listing.entry, ...placeholder, hops },
+          to: (to as PeerId[]).filter((pal) => isForAll || this.#greetable.includes(pal)),
+          untilMs,
+          isOwn: isOwn && at === 0 && listing.state === 'stored',
+        });
+    }
+    this.#addAll(addressed, isOrdered);
+    return all.some(([, { state }]) => state === 'full') ? 'full' : 'done';
+  }
+
+  /**
+   * A reader who had the key of a body that waits for room could still fetch it after a block.
+   * @returns a key that leads nowhere, and keeps the rumor's place in the order
+   */
+  #withhold(id: string, isOwn: boolean): Uint8Array {
+    const { references } = this.uploads;
+    // A rumor counts once: by its body until a relay has that, or else by its first envelope.
+    if (isOwn) references.update(id, { isUnconfirmed: true, withheld: 'own' });
+    else references.update(id, { withheld: references.of(id)?.withheld ?? 'forward' });
+    return primitives().randomBytes(BODY_KEY_BYTES);
+  }
+
+  /** Trust may have changed during the uploads. */
+  #addAll(addressed: readonly Addressed[], isOrdered = false): void {
+    const countsRumors = (pal: PeerId): boolean => this.#records.contacts.of(pal).atMs !== undefined;
+    for (const draft of draftsOf(addressed, isOrdered))
+      this.rumors.add(
+        { ...draft, to: draft.to.filter((pal) => this.#isAdmitted(pal)) },
+        this.#clock.now(),
+        countsRumors,
+      );
+  }
+}

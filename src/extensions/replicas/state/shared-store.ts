@@ -1,0 +1,359 @@
+/** The option `state` and its companions: their types, their checks, and the access to the store. */
+import type { AgentEvent } from '../../../base/agent.ts';
+import { expect } from '../../../base/errors.ts';
+import type { Schema } from '../../../marks/schema-validation.ts';
+import { publicError, type Edit } from '../layer/replica.ts';
+import { copyOf, decode, isBranch, isKey, kindOf, membersOf, parse, sizeOf, textOf } from '../layer/values.ts';
+import { applyChange, CHANGE_FORMAT, defaultsFor } from './changes.ts';
+import { beforeRehydration, HydrationFailed, hydrationOf } from './hydration.ts';
+import { LocalFields } from './local-fields.ts';
+import { Versions, type DataOf, type Migrations } from './migrations.ts';
+import { withLastingIds, type Converted } from './provisional-ids.ts';
+import { checkSchemas, isPath, StateSchemas } from './state-schemas.ts';
+import { isTabEcho } from './tab-echo.ts';
+import { pathOf, patternOf } from './tree-node.ts';
+import { MAX_CHANGE_WORK, Tree, type Step } from './tree.ts';
+import { withoutItems } from './without-items.ts';
+
+/** How hearsay reads and writes the shared part of a store. @beta */
+export interface StateAccess<State = unknown> {
+  /** Returns the shared data: an object, an array, a Map or a Set. Function fields stay local. */
+  get(): State;
+  /**
+   * Must replace the shared data synchronously. hearsay calls it once at each start, and once for all changes that
+   * arrive together. Unchanged parts are the very objects that `get` returned, and nothing is frozen.
+   *
+   * Fields that the store or its subscribers add, change or drop during `set` are not shared. An added field becomes
+   * shared once an edit writes inside it or, for a counter, changes it.
+   */
+  set(state: NoInfer<State>): unknown;
+  /**
+   * Calls `listener` after each change, at once or later. Returns a function that ends this, or an object with
+   * `unsubscribe`.
+   */
+  subscribe(listener: () => void): (() => unknown) | { unsubscribe(): unknown };
+  /**
+   * The data of a new installation. They must not come from the app's storage. They may differ between devices and
+   * versions, and are sent with a device's first change. If a later version adds a field, it appears on all devices. If
+   * it adds a default record to a collection that the log already has, that record does not appear.
+   */
+  readonly initial: NoInfer<State>;
+  /**
+   * Whether `initial` was read from the store, and so may hold its user's data. An adapter that is given names does
+   * that.
+   * @defaultValue false
+   */
+  readonly isInitialInferred?: boolean;
+  /**
+   * Resolves once the store has loaded its persisted data. Zustand's `persist` is awaited without it. After
+   * `limits.handlerTimeoutMs`, `node.run` fails with `HEARSAY_TIMEOUT`.
+   */
+  readonly ready?: PromiseLike<unknown> | undefined;
+  /**
+   * Promises that the store never changes an object in place, so that unchanged ones are skipped by identity. Deeply
+   * frozen objects, such as Immer's, are skipped without it. Otherwise each edit compares the whole state once.
+   * @defaultValue false
+   */
+  readonly immutable?: boolean;
+  /**
+   * For a store whose app may edit an older copy than the one that `set` gave it. Returns that copy, if there were such
+   * edits since the last call. Only the difference from it to `get()` is then shared, and `set` gets the merged data.
+   * So the edit deletes no record that friends have added or changed since, and counters add up. The app gets
+   * `call-rejected` if the edited record is gone, or if it has no id and a friend has changed its text.
+   */
+  takeBefore?(): NoInfer<State> | undefined;
+  /** Events that the app emits once in each run, such as an adapter's advice on the store. More may be appended. */
+  readonly warnings?: readonly AgentEvent[];
+  /** Hears which paths an own edit has changed. @internal */
+  onSharedEdit?(paths: readonly string[]): void;
+  /** Set if the store's copy may have provisional ids. @internal */
+  readonly converted?: Converted | undefined;
+}
+
+/** The options of `withGossip` that say which data of a store are shared, and how they merge. @beta */
+export interface StateRules<Store, State = unknown> {
+  /** The access to the shared data, or an adapter from `hearsay/stores`. */
+  readonly state: StateAccess<State> | ((store: Store) => StateAccess<State>);
+  /** Schemas by path, such as `'columns.*.cards.*'`. They validate, and their output is ignored. */
+  readonly schemas?: Readonly<Record<string, Schema>>;
+  /** The paths of numbers whose concurrent changes add up. */
+  readonly counters?: readonly string[];
+  /** The paths of strings in which concurrent typing merges. */
+  readonly text?: readonly string[];
+  /**
+   * The least time between two own changes, up to 60,000 ms. The edits in between become one change.
+   * `'auto'` is 100 while somebody else is online, and otherwise 1,000, or 30,000 for typing under `text`. In a
+   * group, a person whose pages are all hidden does not count.
+   * @defaultValue 0, and `'auto'` with `text` or under `share`
+   */
+  readonly intervalMs?: number | 'auto';
+  /** The paths of lists, such as those of ids, in which equal items that two people add become one. */
+  readonly unique?: readonly string[];
+  /** The paths of objects and lists that are replaced whole, and never merged. */
+  readonly atomic?: readonly string[];
+  /** The paths of fields inside the shared data that stay on their device, such as `'cards.*.isSelected'`. */
+  readonly local?: readonly string[];
+  /** With `'apart'`, an item shows an alias if another of its list has its id from a counter. @defaultValue 'as-is' */
+  readonly ids?: 'apart' | 'as-is';
+  /** Decides on the data that the store has at a device's first start. Without it, such a start fails. */
+  readonly existing?: 'share' | 'discard';
+  /** One step for each change of the data's form since the app was first shared. Only ever append to it. */
+  readonly migrations?: NoInfer<Migrations<DataOf<Store, State>>>;
+  /** Raise it with a change of `schemas` that their functions' texts do not show. @defaultValue none */
+  readonly version?: string | number;
+  /** The outcome if `schemas` refuse changes that this device had applied. @defaultValue 'fail' */
+  readonly narrowed?: 'fail' | 'hide';
+}
+
+const MAX_INTERVAL_MS = 60_000;
+/** The steps of one edit whose paths `onSharedEdit` hears. */
+const MAX_NAMED_STEPS = 16;
+
+/** The latest wrapper of each store. */
+const latest = new WeakMap<object, SharedStore>();
+
+export class SharedStore {
+  readonly initial: unknown;
+  readonly schemas: StateSchemas;
+  readonly versions: Versions;
+  /** The version of checkpoints: it changes with all that decides how the log is read. */
+  readonly format: string;
+  readonly counters: readonly (readonly string[])[];
+  readonly text: readonly (readonly string[])[];
+  readonly unique: readonly (readonly string[])[];
+  readonly atomic: readonly (readonly string[])[];
+  readonly existing: StateRules<object>['existing'];
+  readonly narrowed: StateRules<object>['narrowed'];
+  readonly isImmutable: boolean;
+  readonly keepsIdsApart: boolean;
+  /** The options' paths that begin with no field of `initial`. */
+  readonly unknownPaths: readonly string[];
+  readonly ready: Promise<void> | undefined;
+  /** The store's value when it was wrapped, had loaded, or was last shared. Later changes are edits. */
+  cache: unknown;
+  /** Set if the store could not load its own copy, which only a first start needs. */
+  loadError: Error | undefined;
+  /** Set while the store has a change that it copied from another tab by itself. */
+  hasEcho = false;
+  /** These replace the provisional ids of a converted copy. */
+  lastingIds: readonly string[] = [];
+  readonly #store: object;
+  readonly #access: StateAccess;
+  readonly #local: LocalFields;
+  readonly #hasInferredItems: boolean;
+  /** The value from before a rehydration, which stands for the store's until it is put back. */
+  #displaced: unknown;
+  #isSetting = false;
+  #warningCount = 0;
+
+  constructor(store: object, rules: StateRules<object>) {
+    const { state, schemas = {}, counters = [], text = [], unique = [], atomic = [], local = [] } = rules;
+    const { existing, narrowed, version, migrations = [] } = rules;
+    checkRules({ ...rules, schemas, counters, text, unique, atomic, local });
+    const access = checkedAccess(typeof state === 'function' ? state(store) : state);
+    [this.#store, this.#access, this.existing, this.narrowed] = [store, access, existing, narrowed];
+    this.isImmutable = access.immutable === true;
+    this.keepsIdsApart = rules.ids === 'apart';
+    this.counters = counters.map(patternOf);
+    this.text = text.map(patternOf);
+    this.unique = unique.map(patternOf);
+    this.atomic = atomic.map(patternOf);
+    this.#local = new LocalFields(local.map(patternOf));
+    const given = naming('state.initial', () => copyOf(this.#local.box(access.initial)));
+    const bare = access.isInitialInferred === true && existing !== 'share' ? withoutItems(given) : given;
+    this.#hasInferredItems = bare !== given && textOf(bare) !== textOf(given);
+    this.initial = existing === 'discard' ? bare : given;
+    this.schemas = new StateSchemas(schemas, this.initial, version);
+    this.versions = new Versions(migrations, this.schemas);
+    this.format = `${this.schemas.fingerprint}${this.versions.fingerprint} ${CHANGE_FORMAT}`;
+    naming('state.initial', () => applyChange(new Tree(), this.schemas, defaultsFor(new Tree(), this.initial).text));
+    const fields = kindOf(access.initial) === 'object' ? Object.keys(access.initial as object) : [];
+    const isKnown = (path: string): boolean =>
+      fields.length === 0 || ['', '*', ...fields].includes(path.split('.')[0]!);
+    this.unknownPaths = [...Object.keys(schemas), ...counters, ...text, ...unique, ...atomic, ...local].filter(
+      (path) => !isKnown(path),
+    );
+    const loading = access.ready ?? hydrationOf(store);
+    const keep = (): void => void (this.cache = naming('state', () => copyOf(this.get())));
+    this.ready =
+      loading &&
+      Promise.resolve(loading).then(keep, (error: unknown) => {
+        if (!(error instanceof HydrationFailed)) throw error;
+        this.loadError = error;
+        keep();
+      });
+    if (this.ready === undefined) keep();
+    else this.ready.catch(() => undefined); // `node.run` rejects with it.
+    latest.set(store, this);
+  }
+
+  get converted(): Converted | undefined {
+    return this.#access.converted;
+  }
+
+  withLastingIds(value: unknown): unknown {
+    if (this.lastingIds.length === 0) return value;
+    const text = textOf(value);
+    const lasting = withLastingIds(text, this.lastingIds);
+    return lasting === text ? value : decode(parse(lasting));
+  }
+
+  /** The warnings that this run has not had yet. */
+  takeWarnings(isStart: boolean): readonly AgentEvent[] {
+    const given = (this.#access.warnings ?? []).slice(isStart ? 0 : this.#warningCount);
+    this.#warningCount = (isStart ? 0 : this.#warningCount) + given.length;
+    if (!isStart || !this.#hasInferredItems) return given;
+    const reason = `The store's initial state has items, which ${this.existing === undefined ? 'go to friends with the first change' : 'are left out'}. If they are defaults, give the adapter values in place of names. If they are the user's own, give it empty ones.`;
+    return [...given, { name: 'initial-items', reason }];
+  }
+
+  /** Ends a run. If the store was wrapped again meanwhile, as in a hot reload, this run has shared its edits so far. */
+  leave(value: unknown): void {
+    const next = latest.get(this.#store)!;
+    this.cache = value;
+    if (next !== this && next.cache !== undefined) next.cache = copyOf(next.get());
+  }
+
+  get(): unknown {
+    return this.#displaced ?? this.#local.box(this.withLastingIds(this.#access.get()));
+  }
+
+  /** The older copy on which the store's latest edits were made, if there was one. */
+  takeBefore(): unknown {
+    const before = this.#access.takeBefore?.();
+    return before === undefined ? undefined : this.#local.box(this.withLastingIds(before));
+  }
+
+  /** @param tree has had the steps */
+  edited(steps: readonly Step[], tree: Tree): void {
+    if (this.#access.onSharedEdit === undefined) return;
+    const nodes = steps.slice(0, MAX_NAMED_STEPS).flatMap((step) => tree.nodes.get(tree.targetOf(step)) ?? []);
+    this.#access.onSharedEdit(nodes.map((node) => pathOf(node).join('.')));
+  }
+
+  /** The data with their local fields, for an event. They stay uncopied if they are invalid, or too many. */
+  copy(): unknown {
+    let value: unknown;
+    try {
+      value = this.#access.get();
+      return sizeOf(value, MAX_CHANGE_WORK / 2) > MAX_CHANGE_WORK / 2 ? value : copyOf(value);
+    } catch {
+      return value;
+    }
+  }
+
+  /** The change since {@link cache}, if there is one that can be shared. */
+  edit(): Edit | undefined {
+    try {
+      const edit = [textOf(this.cache), textOf(this.get())] as const;
+      if (this.cache === undefined || edit[0] === edit[1]) return undefined;
+      return this.versions.current === 0 ? edit : [...edit, this.versions.current];
+    } catch {
+      return undefined; // The start reports it.
+    }
+  }
+
+  set(boxed: unknown, old: unknown): void {
+    const next = this.#local.unbox(boxed);
+    const removed =
+      kindOf(next) === 'object' ? membersOf(old).filter(([key]) => !Object.hasOwn(next as object, key)) : [];
+    this.#write(next);
+    // A store that merges, as Zustand does, has to be told of a removed field.
+    const stuck = removed.filter(([key]) => (this.get() as Record<string, unknown>)[key] !== undefined);
+    if (stuck.length > 0)
+      this.#write({ ...(next as object), ...Object.fromEntries(stuck.map(([key]) => [key, undefined])) });
+  }
+
+  #write(state: unknown): void {
+    this.#isSetting = true;
+    try {
+      this.#access.set(state);
+    } finally {
+      this.#isSetting = false;
+    }
+  }
+
+  subscribe(listener: () => void): () => void {
+    const restore = (): void => {
+      const value = this.#displaced;
+      this.#displaced = undefined;
+      if (value !== undefined) this.set(value, this.get());
+    };
+    const stopGuard = beforeRehydration(this.#store, () => {
+      this.#displaced = this.get();
+      queueMicrotask(restore); // A store that notifies at once has been restored by then.
+    });
+    const stop = this.watch(() => {
+      if (this.#isSetting) return; // The code that sets the store reads it afterwards.
+      restore();
+      this.hasEcho ||= isTabEcho();
+      listener();
+    });
+    return () => (stopGuard(), stop());
+  }
+
+  /** Only listens, whereas {@link subscribe} also undoes a rehydration. */
+  watch(listener: () => void): () => void {
+    const subscription = this.#access.subscribe(listener);
+    return () => {
+      if (typeof subscription === 'function') subscription();
+      else subscription?.unsubscribe?.();
+    };
+  }
+}
+
+function naming<T>(field: string, run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    throw publicError(error, field);
+  }
+}
+
+function checkedAccess(access: StateAccess): StateAccess {
+  expect(
+    Object(access) === access,
+    'state',
+    'to have `get`, `set`, `subscribe` and `initial`, or to be an adapter',
+    access,
+  );
+  for (const name of ['get', 'set', 'subscribe'] as const)
+    expect(typeof access[name] === 'function', `state.${name}`, 'to be a function', typeof access[name]);
+  const { initial, ready, immutable = false } = access;
+  const taking = typeof access.takeBefore;
+  expect(taking === 'undefined' || taking === 'function', 'state.takeBefore', 'to be a function', taking);
+  expect(isBranch(kindOf(initial)), 'state.initial', 'to be a plain object, an array, a Map or a Set', typeof initial);
+  expect(ready === undefined || typeof ready?.then === 'function', 'state.ready', 'to be a promise', ready);
+  expect(typeof immutable === 'boolean', 'state.immutable', 'to be true or false', immutable);
+  return access;
+}
+
+function checkRules({
+  schemas,
+  counters,
+  text,
+  intervalMs = 0,
+  version = 0,
+  unique,
+  atomic,
+  local,
+  ids = 'as-is',
+  existing = 'share',
+  narrowed = 'fail',
+}: StateRules<object>): void {
+  checkSchemas('schemas', schemas);
+  for (const [field, paths] of Object.entries({ counters, text, unique, atomic, local }))
+    expect(Array.isArray(paths) && paths.every(isPath), field, "to list paths, as in ['posts.*.likes']", paths);
+  for (const path of local!) expect(/[^*]$/.test(path), 'local', 'to end with the name of a field', path);
+  const isInterval = typeof intervalMs === 'number' && intervalMs >= 0 && intervalMs <= MAX_INTERVAL_MS;
+  expect(
+    isInterval || intervalMs === 'auto',
+    'intervalMs',
+    `to be a number from 0 to ${MAX_INTERVAL_MS}, or 'auto'`,
+    intervalMs,
+  );
+  expect(isKey(version), 'version', 'to be a string or a number', version);
+  expect(['apart', 'as-is'].includes(ids), 'ids', "to be 'apart' or 'as-is'", ids);
+  expect(['share', 'discard'].includes(existing), 'existing', "to be 'share' or 'discard'", existing);
+  expect(['fail', 'hide'].includes(narrowed), 'narrowed', "to be 'fail' or 'hide'", narrowed);
+}

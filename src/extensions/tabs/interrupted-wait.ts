@@ -1,0 +1,61 @@
+/** Decides whether a tab may repeat work that was waiting for an inviter when another tab took the node. */
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import type { Node } from '../../node/node.ts';
+import type { SavedWait } from '../../node/waiting-invites.ts';
+
+/** The event `invite-failed` for other tabs. A cloned error would lose its code. */
+export type Refusal = Pick<HearsayError, 'code' | 'field' | 'message' | 'value'> & { readonly inviter: PeerId };
+
+/** The most links that one piece of work remembers (our choice: far more than can wait at once). */
+const MAX_USED_LINKS = 1_024;
+
+export class InterruptedWait {
+  readonly #saved: SavedWait;
+  #refusal: Refusal | undefined;
+
+  constructor(saved: SavedWait) {
+    this.#saved = saved;
+  }
+
+  heard(refusal: Refusal): void {
+    if (refusal.inviter === this.#saved.inviter) this.#refusal = refusal;
+  }
+
+  /**
+   * Repeating the work must not undo a `part`, `uninvite` or `leave` of another tab. The node's state decides, and a
+   * refusal only gives the reason, since a paused tab misses messages.
+   */
+  expectInEffect(node: Node): void {
+    if (node.isInEffect(this.#saved)) return;
+    if (this.#refusal !== undefined) throw new HearsayError(this.#refusal.code, this.#refusal);
+    const message = 'The wait for the inviter has ended during a hand-over, so this tab does not use the link again.';
+    throw new HearsayError('HEARSAY_CLOSED', { field: 'link', message });
+  }
+}
+
+/** All links with which one piece of work has waited. Its error names only one of them. */
+export class UsedLinks {
+  readonly #all = new Set<string>();
+  #beforeHandOver: ReadonlySet<string> = new Set();
+
+  handedOver(): void {
+    this.#beforeHandOver = new Set(this.#all);
+  }
+
+  /** @throws HearsayError `HEARSAY_CLOSED` if the work repeats a wait that was given up */
+  admit(wait: SavedWait, node: Node): void {
+    if (this.#beforeHandOver.has(wait.invite.link)) new InterruptedWait(wait).expectInEffect(node);
+    keepNewest(this.#all.add(wait.invite.link), MAX_USED_LINKS);
+  }
+}
+
+export function isInterruptedWait(error: unknown): error is HearsayError {
+  return error instanceof HearsayError && error.code === 'HEARSAY_CLOSED' && error.field === 'wait';
+}
+
+export function refusalOf({ peer, error }: { readonly peer: PeerId; readonly error: HearsayError }): Refusal {
+  const { code, field, message, value } = error;
+  return { inviter: peer, code, field, message, value: typeof value === 'string' ? value : undefined };
+}

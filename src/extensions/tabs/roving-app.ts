@@ -1,0 +1,113 @@
+/** The contract between the node that moves from tab to tab, and the apps of one tab. */
+import type { Agent } from '../../base/agent.ts';
+import { systemClock } from '../../base/clock.ts';
+import type { GossipConfig } from '../../wrapper/config.ts';
+import type { LogStep } from '../replicas/layer/layered-object.ts';
+import type { HearsayNode } from '../../node/hearsay-node.ts';
+import type { NodeOptions } from '../../node/options.ts';
+import type { AppStatus } from '../../node/status/status-stream.ts';
+import type { ItemNews } from './mirrored-items.ts';
+import type { LockState, Stash, TabNode } from './tab-types.ts';
+import type { ProblemsOption } from '../../node/problems/problems-option.ts';
+
+/** How long running work may delay a hand-over, or the close of an app (our choice). */
+const GRACE_MS = 10_000;
+
+/** An update from the tab with the node to the others. */
+export interface AppNews {
+  readonly key: string;
+  readonly status?: AppStatus;
+  /** The used share of the app's log, which paces typing. */
+  readonly fill?: number;
+  /** `after`: the history that the steps continue. `format` differs if the tabs read the log differently. */
+  readonly log?: { readonly format: string; readonly after: string; readonly steps: readonly LogStep[] };
+  readonly config?: GossipConfig;
+  readonly items?: ItemNews;
+}
+
+export interface Holder extends Pick<TabNode, 'use'> {
+  readonly options: NodeOptions;
+  readonly problems: ProblemsOption;
+  readonly mayEnd: boolean;
+  readonly isUnloading: boolean;
+  stashOf(app: string): Stash | undefined;
+  readonly isHolding: boolean;
+  /** Brings the node to this tab, which then calls `sync`. */
+  need(): void;
+  post(news: AppNews): void;
+}
+
+/** The checked arguments of `run`. */
+export interface AppSpec {
+  /** Names the app in all tabs. */
+  readonly key: string;
+  readonly name: string;
+  readonly agent: Agent;
+  readonly group: string | undefined;
+}
+
+export async function startApp(node: HearsayNode, { name, agent, group }: AppSpec): Promise<unknown> {
+  return node.run(name, agent, group === undefined ? {} : { in: await node.group(group) });
+}
+
+export interface RovingApp {
+  readonly key: string;
+  /** A later app with the same object replaces this one. */
+  readonly object: object;
+  readonly facade: object;
+  readonly needsNode: boolean;
+  /** Whether the app has started, and somebody else has each of its changes. */
+  readonly isSettled: boolean;
+  /** Whether its last start or write has failed. */
+  readonly isFailing: boolean;
+  open(onEnd: () => void): void;
+  /** Starts or closes the app on the node that this tab holds. */
+  sync(node: HearsayNode, isDropped: () => boolean): Promise<void>;
+  /**
+   * Holds the app's later actions back behind a `tab.use`.
+   * @param start starts that work ahead of its turn, during `sync`
+   * @returns the function to call once the work has started or failed
+   */
+  yieldTo?(start: () => void): () => void;
+  /** A start or a write has failed. Only a wrong configuration ends the app. */
+  failed(error: Error): void;
+  /** @returns whether the app wants the node. One that fails again and again takes it from no other tab. */
+  tick(lock: LockState): boolean;
+  /** The node is about to close, for a hand-over. */
+  expectStop(): void;
+  follow(news: AppNews): void;
+  /** Stashes the unsaved changes, if the page may never save them. */
+  protect(): void;
+  close(): Promise<void>;
+  /** Ends the app at once, and fails the changes that wait. Those in the stash stay there. */
+  end(error?: Error): void;
+}
+
+/** Until an app has started, nobody knows what its outbox has left to do. */
+export function statusBeforeStart({ group }: AppSpec, { options }: Holder): AppStatus {
+  const isSyncing = options.outbox === true && group === undefined;
+  return { online: [], unconfirmed: 0, isCaughtUp: false, ...(isSyncing && { isSyncing }) };
+}
+
+export function isAtRest({ unconfirmed, isSyncing }: AppStatus): boolean {
+  return unconfirmed === 0 && isSyncing !== true;
+}
+
+export function withinGrace(work: Iterable<Promise<void>>): Promise<void> {
+  return new Promise((end) => {
+    const cancel = systemClock.after(GRACE_MS, end);
+    void Promise.all(work).then(() => (cancel(), end()));
+  });
+}
+
+export interface Deferred {
+  readonly promise: Promise<void>;
+  resolve(): void;
+  readonly reject: (error: unknown) => void;
+}
+
+export function deferred(): Deferred {
+  let settle: Omit<Deferred, 'promise'> | undefined;
+  const promise = new Promise<void>((resolve, reject) => (settle = { resolve, reject }));
+  return { promise, resolve: () => settle?.resolve(), reject: (error) => settle?.reject(error) };
+}

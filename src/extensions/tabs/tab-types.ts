@@ -1,0 +1,149 @@
+/** The public interface of `tabNode`, and its port to the browser. */
+import type { Observable } from 'rxjs';
+import type { Agent, AgentEvent } from '../../base/agent.ts';
+import type { Friend } from '../../pals/pals-handle.ts';
+import type { Inherited, Unsaved } from '../replicas/layer/replica.ts';
+import type { StateHistory } from '../replicas/layer/state-history.ts';
+import type { GossipStore } from '../../wrapper/with-gossip.ts';
+import type { HearsayNode } from '../../node/hearsay-node.ts';
+import type { AppOf, GossipApp, ItemsApp } from '../../node/running-app.ts';
+import type { AppStatus, StatusSource } from '../../node/status/status-stream.ts';
+import type { PushBrowser, TabNotifications } from './notifications/notification-types.ts';
+
+/**
+ * One node for all tabs of a browser profile. It runs in the tab that acted last, and the others mirror its apps.
+ * @beta
+ */
+export interface TabNode {
+  /**
+   * Runs an app from `withGossip` with `events`, `marks`, `state` or `inPlace`, and returns at once. If this tab
+   * already runs an app with that name in that group, or one that wraps the same object, it closes that app.
+   * @throws HearsayError `HEARSAY_BAD_CONFIG`, also for any other agent
+   */
+  run<A extends Agent>(name: string, agent: A, options?: TabRunOptions): TabAppOf<A>;
+  /** `node.pals.people$`, wherever the node runs. It first emits once the node has opened, and never completes. */
+  readonly people$: Observable<readonly Friend[]>;
+  /** Web Push for this browser profile. */
+  readonly notifications: TabNotifications;
+  /**
+   * Moves the node to this tab, starts the tab's apps, and resolves with the result of `work`. Do not keep the node: it
+   * closes at the next hand-over, with its groups and your subscriptions to them. `work` may wait for an inviter
+   * (docs/reference/tabs.md#invites-across-a-hand-over).
+   * @throws HearsayError `HEARSAY_LOCKED` if another tab keeps the node for 20 s, `HEARSAY_TIMEOUT` if the node has not
+   *   opened after 120 s, `HEARSAY_NOT_SUPPORTED` outside a page, and the errors of `createNode`
+   * @example const link = await tab.use((node) => node.pals.invite());
+   */
+  use<T>(work: (node: HearsayNode) => T | PromiseLike<T>): Promise<T>;
+}
+
+/** The options of {@link TabNode.run}. @beta */
+export interface TabRunOptions {
+  /** The name of the group in which the app runs, as for `node.group`. `undefined` is refused. */
+  readonly in?: string;
+}
+
+/** The status of an app in one tab. @beta */
+export interface TabStatus extends AppStatus {
+  /**
+   * Set if a start or a write has failed again, or the next attempt hangs. Ask the user to reload: the page's changes
+   * survive that. A full browser quota does not set it, since a reload would not help.
+   */
+  readonly needsReload?: true;
+  /** Set from a write or a start that the browser's quota has refused, until all of this page's changes are saved. */
+  readonly isStorageFull?: true;
+  /** Likewise, if the browser has refused to open the node's database. */
+  readonly isStorageBlocked?: true;
+}
+
+/** An app in one tab, wherever the node runs. @beta */
+export interface TabApp extends StatusSource<TabStatus> {
+  /**
+   * Resolves once the app shows its stored data. Rejects as `use` and `node.run` do, once a second try has failed. It
+   * rejects with `HEARSAY_CLOSED` if you close the app first. A rejection is final only for a wrong configuration. For
+   * example, after `HEARSAY_TIMEOUT` the app still starts once its store has loaded.
+   */
+  readonly ready: Promise<void>;
+  /** As {@link App.changed$}. It goes on across hand-overs. */
+  readonly changed$: Observable<void>;
+  /** As {@link App.events$}. It goes on across hand-overs, and emits `failed` if a start or a write fails. */
+  readonly events$: Observable<AgentEvent>;
+  /**
+   * Resolves once this tab's changes so far are on disk. Rejects as `use` does, or with the error of a failed write.
+   * The changes are not lost then: they wait for the next attempt.
+   */
+  saved(): Promise<void>;
+  /**
+   * Saves this tab's changes, and stops the app in this tab. Rejects if the app cannot start, save or close, or as
+   * `use` does. Unsaved changes then stay in the stash (docs/reference/tabs.md#failures).
+   */
+  close(): Promise<void>;
+}
+
+type Mirrored = keyof ItemsApp | 'publish' | 'poke' | 'configure' | 'config$' | 'received$';
+
+/**
+ * An app with `events` or `marks` in one tab. Every tab has its items, replies, config and status. Its handlers,
+ * `received$` and `ended$` get each message in one tab: the one with the node. Each call moves the node to this tab.
+ * It has the members of {@link ItemsApp}, and `publish`, `poke`, `configure`, `config$` and `received$` of
+ * {@link GossipApp}.
+ * @beta
+ */
+export type TabGossipApp<Running extends Record<Mirrored, unknown> = GossipApp> = Pick<Running, Mirrored> &
+  Omit<TabApp, 'saved'> & {
+    /** As {@link TabNode.use}, with the running app, for `peek` or `explain`. */
+    use<T>(work: (app: Running) => T | PromiseLike<T>): Promise<T>;
+  };
+
+type TabAppOf<A extends Agent> = A extends GossipStore
+  ? TabApp & StateHistory
+  : AppOf<A> extends Record<Mirrored, unknown>
+    ? TabGossipApp<AppOf<A>>
+    : TabApp;
+
+export interface Stashed extends Unsaved {
+  /** The page has had further changes, for which there was no room. */
+  readonly gap?: 1;
+}
+
+/** The unsaved changes of one app: an entry of this page, and those of other pages. */
+export interface Stash {
+  /** Whether this page has no entry. */
+  readonly isEmpty: boolean;
+  /** Replaces this page's entry. @returns whether it has fitted. Otherwise its next reader learns of a loss */
+  put(unsaved: Stashed): boolean;
+  /** Returns this page's entry once, if another tab has taken it. */
+  taken(): Unsaved | undefined;
+  /** The entries that other pages began at least so long ago. Only the tab with the node may take them. */
+  read(minAgeMs?: number): Inherited;
+}
+
+/** Without Web Locks, a lock that is free counts as `elsewhere`. */
+export type LockState = 'here' | 'elsewhere' | 'free';
+
+/** This page among the others that use one `dir`. */
+export interface Tabs<Message> {
+  /** Whether the page is hidden, frozen or closing, and so may end without another event. */
+  readonly mayEnd: boolean;
+  /** Whether the page has had its `pagehide`. */
+  readonly isUnloading: boolean;
+  /** Whether the page is hidden, in a browser that suspends it without a `freeze` event. */
+  readonly mayStall: boolean;
+  readonly push?: PushBrowser | undefined;
+  stashOf(app: string): Stash;
+  /** Sends a copy to every other tab. */
+  post(message: Message): void;
+  /** Gives up the lock of `dir`, or the wait for it, within this task. */
+  dropLock(): void;
+}
+
+export interface TabsListener<Message> {
+  heard(message: Message): void;
+  focused(): void;
+  /** About once a second, while the page runs. */
+  tick(lock: LockState): void;
+  /** No task runs after this one, for as long as the browser likes. */
+  freezing(): void;
+  thawed(): void;
+  /** {@link Tabs.mayEnd} may have become true. */
+  hiding(): void;
+}

@@ -1,0 +1,4 @@
+import { createEmbedded } from '../../../../store/keeper/embedded.ts';
+import { openKeeperSuite } from './suite.ts';
+
+openKeeperSuite(createEmbedded);

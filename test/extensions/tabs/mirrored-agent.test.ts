@@ -1,0 +1,14 @@
+import { expect, test } from '@jest/globals';
+import { defineMarks, withGossip } from '../../../src/index.ts';
+import { MirroredAgent } from '../../../src/extensions/tabs/mirrored-agent.ts';
+
+test('an app that has closed in a tab without the node ends only once, although the node then fails', async () => {
+  const agent = withGossip({}, { marks: defineMarks({ line: String }) });
+  const holder = { options: {}, isHolding: false, stashOf: () => undefined, use: () => new Promise(() => undefined) };
+  const app = new MirroredAgent({ key: 'chat', name: 'chat', agent, group: undefined }, holder as never);
+  let ends = 0;
+  app.open(() => (ends += 1));
+  await app.close();
+  app.failed(new TypeError('no node'));
+  expect(ends).toBe(1);
+});

@@ -1,0 +1,117 @@
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { LocalStash } from '../../../src/extensions/tabs/stash.ts';
+import type { Unsaved } from '../../../src/extensions/replicas/layer/replica.ts';
+
+const QUOTA_CHARS = 1_000;
+
+beforeEach(() => {
+  const entries: Record<string, string> = Object.create({
+    getItem: (key: string) => entries[key] ?? null,
+    removeItem: (key: string) => delete entries[key],
+    setItem(key: string, text: string) {
+      if (Object.values({ ...entries, [key]: text }).join('').length > QUOTA_CHARS) throw new Error('Full.');
+      entries[key] = text;
+    },
+  });
+  Object.defineProperty(globalThis, 'localStorage', { value: entries, configurable: true });
+});
+
+afterEach(() => {
+  Reflect.deleteProperty(globalThis, 'localStorage');
+  jest.restoreAllMocks();
+});
+
+const newPage = (): LocalStash => new LocalStash('dir', 'app');
+const saying = (...lines: string[]): Unsaved => ({ edits: [], calls: lines.map((line) => ['say', line]) });
+const stashedLines = (reader = newPage()): unknown[] => reader.read().calls.map(([, line]) => line);
+
+function killAfter(writes: number, work: () => void): void {
+  const storage = Object.getPrototypeOf(Reflect.get(globalThis, 'localStorage'));
+  let left = writes;
+  for (const name of ['setItem', 'removeItem']) {
+    const original = storage[name];
+    storage[name] = (...given: string[]) => left-- > 0 && original(...given);
+  }
+  work();
+  left = Infinity;
+}
+
+test('a change that a page stashes while the holder takes its entry stays for the next read', () => {
+  const [closing, holder] = [newPage(), newPage()];
+  closing.put(saying('first'));
+  const inherited = holder.read();
+  closing.put(saying('first', 'last'));
+  inherited.taken();
+  expect([stashedLines(holder), closing.taken()]).toEqual([['first', 'last'], undefined]);
+
+  holder.read().taken();
+  expect([stashedLines(holder), closing.taken()]).toEqual([[], saying('first', 'last')]);
+});
+
+test('a replaced entry keeps its place among those of other pages', () => {
+  const [earlier, later] = [newPage(), newPage()];
+  let nowMs = 1_000;
+  jest.spyOn(Date, 'now').mockImplementation(() => (nowMs += 1));
+  earlier.put(saying('a'));
+  later.put(saying('c'));
+  earlier.put(saying('a', 'b'));
+  expect([stashedLines(), stashedLines(earlier)]).toEqual([['a', 'b', 'c'], ['c']]);
+});
+
+test('replacing an entry needs no room for two, and keeps the old one if the new one does not fit', () => {
+  const [page, long] = [newPage(), 'x'.repeat(0.6 * QUOTA_CHARS)];
+  page.put(saying(long));
+  page.put(saying(long, 'fits'));
+  page.put(saying(long, 'fits', long));
+  expect(stashedLines()).toEqual([long, 'fits']);
+
+  page.put(saying());
+  expect([stashedLines(), page.isEmpty]).toEqual([[], true]);
+});
+
+test.each([
+  [0, ['a']],
+  [1, ['a', 'b']],
+])('a page that is killed after %i writes of a replacement leaves its changes once', (writes, lines) => {
+  const page = newPage();
+  page.put(saying('a'));
+  killAfter(writes, () => page.put(saying('a', 'b')));
+  expect(stashedLines()).toEqual(lines);
+  newPage().read().taken();
+  expect(stashedLines()).toEqual([]);
+});
+
+test.each([
+  [1, 1, false],
+  [2, 0, true],
+  [3, 2, false],
+])(
+  'a page that is killed after %i writes at a full storage leaves %i changes. A loss is reported: %s',
+  (writes, count, isTold) => {
+    const [page, long] = [newPage(), 'x'.repeat(0.6 * QUOTA_CHARS)];
+    page.put(saying(long));
+    killAfter(writes, () => page.put(saying(long, 'b')));
+    expect([stashedLines().length, 'loss' in newPage().read()]).toEqual([count, isTold]);
+  },
+);
+
+test.each([[[]], [['a']]])(
+  'a change that does not fit behind %j counts as lost until its page has saved it',
+  (lines) => {
+    const page = newPage();
+    expect([page.put(saying(...lines)), page.put(saying(...lines, 'x'.repeat(QUOTA_CHARS)))]).toEqual([true, false]);
+    expect([stashedLines(), newPage().read().loss]).toMatchObject([lines, { code: 'HEARSAY_STORE_FAILED' }]);
+    page.put(saying());
+    expect(newPage().read().loss).toBeUndefined();
+  },
+);
+
+test('entries of release 0.8 are read beside the newer ones', () => {
+  for (const page of '12')
+    Reflect.get(globalThis, 'localStorage').setItem(
+      `hearsay-unsaved/"dir"app1000-${page}`,
+      JSON.stringify(saying(page)),
+    );
+  newPage().put(saying('3'));
+  expect(stashedLines()).toEqual(['1', '2', '3']);
+});

@@ -1,4 +1,0 @@
-import { createEmbedded } from '../../../store/keeper/embedded.ts';
-import { openKeeperSuite } from './suite.ts';
-
-openKeeperSuite(createEmbedded);
