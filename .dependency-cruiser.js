@@ -1,59 +1,98 @@
-// Enforces the three tables under "Layers" in ARCHITECTURE.md, and forbids import cycles.
+// Enforces the tables of imports in ARCHITECTURE.md, and forbids import cycles.
 import { readFileSync } from 'node:fs';
 
 const text = readFileSync(new URL('ARCHITECTURE.md', import.meta.url), 'utf8');
-/** The folders of `src`, from the top layer down. */
-const layers = Array.from(text.matchAll(/^\| `src\/(\w+)` \|[^|]*\|$/gm), ([, layer]) => layer);
-/** The modules with a narrower limit, each with the folders that it may import. */
-const modules = Array.from(text.matchAll(/^\| `src\/([\w/-]+)` \|[^|]*\|([^|]*)\|$/gm), ([, module, imports]) => [
-  module,
-  Array.from(imports.matchAll(/`([\w/-]+)`/g), ([, folder]) => folder),
-]);
-/** The folders and files of `src/extensions/groups`, by tier, from the top down. */
-const tiers = Array.from(text.matchAll(/^\| \d\. [^|]*\|([^|]*)\|$/gm), ([, parts]) =>
-  Array.from(parts.matchAll(/`([\w.-]+)`/g), ([, part]) => part),
-);
-if ([layers, modules, tiers].some((table) => table.length === 0))
-  throw new Error('ARCHITECTURE.md lacks a table under "Layers".');
 
+/** @returns the cells of each row in the tables whose first column has this heading */
+function rowsUnder(heading) {
+  const tables = text.split('\n\n').filter((block) => block.startsWith(`| ${heading} |`));
+  if (tables.length === 0) throw new Error(`ARCHITECTURE.md lacks the table with the column "${heading}".`);
+  return tables.flatMap((table) => table.trim().split('\n').slice(2)).map((row) => row.split('|').slice(1, -1));
+}
+
+const namesIn = (cell) => Array.from(cell.matchAll(/`(?:src\/)?([\w./-]+)`/g), ([, name]) => name);
+/** The folders of the core, from the top layer down. */
+const layers = rowsUnder('layer').flatMap(([folder]) => namesIn(folder));
+const extensions = rowsUnder('extension').flatMap(([folder]) => namesIn(folder));
+
+/** A cell names an extension without its parent folder, and several layers by the highest. */
+function importsIn(cell) {
+  const top = /up to `(\w+)`/.exec(cell)?.[1];
+  return namesIn(cell).flatMap((name) => {
+    if (name === top) return layers.slice(layers.indexOf(top));
+    return extensions.includes(`extensions/${name}`) ? `extensions/${name}` : name;
+  });
+}
+
+/** The extensions and the modules with a narrower limit, each with the folders that it may import. */
+const modules = [...rowsUnder('extension'), ...rowsUnder('module')].map((row) => [
+  namesIn(row[0])[0],
+  importsIn(row.at(-1)),
+]);
+/** The files of the core that may import an extension. */
+const attaching = rowsUnder('purpose').map(([, files, imports]) => ({
+  files: namesIn(files),
+  imports: importsIn(imports),
+  isTypesOnly: imports.includes('types of'),
+}));
+/** The folders and files of groups, by tier, from the top down. */
+const tiers = rowsUnder('tier').map(([, parts]) => namesIn(parts));
+
+const EXTENSIONS = '^src/extensions/';
 const within = (folders) => `^src/(${folders.join('|')})/`;
+const exactly = (files) => `^src/(${files.join('|')})$`;
 const inGroups = (parts) => `^src/extensions/groups/(${parts.join('|')})(/|$)`;
+const listed = exactly(attaching.flatMap(({ files }) => files));
 /** A module within another has its own row. */
 const modulesIn = (outer) => modules.map(([module]) => module).filter((module) => module.startsWith(`${outer}/`));
-const importsOnly = (name, folder, allowed, exempt = []) => ({
-  name,
-  severity: 'error',
-  from: { path: within([folder]), ...(exempt.length > 0 && { pathNot: within(exempt) }) },
-  to: { path: '^src/', pathNot: within(allowed) },
-});
+const forbid = (name, from, to) => ({ name, severity: 'error', from, to });
+
+function importsOnly(name, folder, allowed, exempt = []) {
+  // The rules on `attaching` decide what the core may import from the extensions.
+  const isOfCore = layers.includes(folder.split('/')[0]);
+  return forbid(
+    name,
+    { path: within([folder]), ...(exempt.length > 0 && { pathNot: within(exempt) }) },
+    { path: '^src/', pathNot: within(isOfCore ? [...allowed, 'extensions'] : allowed) },
+  );
+}
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 export default {
   forbidden: [
-    { name: 'cycle', severity: 'error', from: {}, to: { circular: true } },
-    {
-      name: 'outside-the-layers',
-      severity: 'error',
-      from: { path: '^src/', pathNot: [within(layers), '^src/(index|gossip|common)\\.ts$'] },
-      to: {},
-    },
+    forbid('cycle', {}, { circular: true }),
+    forbid(
+      'outside-the-layers',
+      { path: '^src/', pathNot: [within([...layers, ...extensions]), '^src/(index|gossip|common)\\.ts$'] },
+      {},
+    ),
     ...layers.map((layer, at) => importsOnly(`upward-from-${layer}`, layer, layers.slice(at))),
     ...modules.map(([module, imports]) =>
       importsOnly(`not-for-${module}`, module, [module, 'base', ...imports], modulesIn(module)),
     ),
-    {
-      name: 'outside-the-tiers',
-      severity: 'error',
-      from: { path: '^src/extensions/groups/', pathNot: inGroups(tiers.flat()) },
-      to: {},
-    },
-    ...tiers.map((tier, at) => ({
-      name: `upward-from-tier-${tiers.length - at}`,
-      severity: 'error',
-      from: { path: inGroups(tier) },
-      to: { path: '^src/extensions/groups/', pathNot: inGroups(tiers.slice(at).flat()) },
-    })),
+    forbid(
+      'core-imports-extension',
+      { path: [within(layers), exactly(['gossip.ts'])], pathNot: listed },
+      { path: EXTENSIONS },
+    ),
+    ...attaching.map(({ files, imports }) =>
+      forbid('extension-not-in-its-row', { path: exactly(files) }, { path: EXTENSIONS, pathNot: within(imports) }),
+    ),
+    forbid(
+      'more-than-types-of-extension',
+      { path: exactly(attaching.flatMap(({ files, isTypesOnly }) => (isTypesOnly ? files : []))) },
+      { path: EXTENSIONS, dependencyTypesNot: ['type-only'] },
+    ),
+    forbid('outside-the-tiers', { path: '^src/extensions/groups/', pathNot: inGroups(tiers.flat()) }, {}),
+    ...tiers.map((tier, at) =>
+      forbid(
+        `upward-from-tier-${tiers.length - at}`,
+        { path: inGroups(tier) },
+        { path: '^src/extensions/groups/', pathNot: inGroups(tiers.slice(at).flat()) },
+      ),
+    ),
   ],
+  required: [{ name: 'listed-without-need', severity: 'error', module: { path: listed }, to: { path: EXTENSIONS } }],
   options: {
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },
