@@ -19,6 +19,7 @@ const waiting = [
   'tsc -p config/tsconfig.page.json',
   'tsc -p config/tsconfig.board.json',
   'tsc -p examples/phones',
+  'node scripts/lines.js',
 ];
 
 async function work() {

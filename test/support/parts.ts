@@ -8,7 +8,7 @@ export const CORE = 'The core';
 const PATHS: Readonly<Record<string, readonly string[]>> = {
   [CORE]: [
     ...['base', 'marks', 'network', 'node', 'pals', 'runtime', 'store', 'transport', 'wrapper'].map((x) => `src/${x}`),
-    'src/gossip.ts',
+    ...['common', 'gossip', 'index'].map((x) => `src/${x}.ts`),
     'src/tools/testing',
   ],
   Outboxes: ['src/extensions/outbox', 'src/extensions/keepers'],
