@@ -1,6 +1,6 @@
 /** An answer of `onWatch` goes no further than the message that it repeats. */
 import { describe, expect, test } from '@jest/globals';
-import { map, mergeMap, bufferCount, pipe } from 'rxjs';
+import { bufferCount, concatMap, map, mergeMap, pipe } from 'rxjs';
 import * as z from 'zod';
 import { defineMarks, save, withGossip, type Agent, type GossipApp } from '../../../src/index.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
@@ -55,9 +55,18 @@ describe('hops', () => {
   test.each([true, false])('a default in the schema adds no hop (durable: %s)', async (durable) => {
     const { table, ann, bob, cat } = await archivists({ rule, sharing: { hops: 1, durable } });
     await table.after(ann.app.poke('share', { text: 'of Ann' }), bob.app.poke('share', { text: 'of Bob' }));
-    if (durable) await table.restart(bob);
+    await table.restart(bob);
     await table.after(befriend(bob.node, cat.node));
     expect([bob.texts.includes('of Ann'), cat.texts]).toEqual([true, ['of Bob']]);
+  });
+
+  test('under `durable: false`, a restart adds none to a message that `incoming` has delayed', async () => {
+    const incoming = concatMap((message) => Promise.resolve(message));
+    const { table, ann, bob, cat } = await archivists({ rule, sharing: { hops: 1, durable: false, incoming } });
+    await table.after(ann.app.poke('share', { text: 'of Ann' }));
+    await table.restart(bob);
+    await table.after(befriend(bob.node, cat.node));
+    expect([bob.texts, cat.texts]).toEqual([['of Ann'], []]);
   });
 
   test.each([
