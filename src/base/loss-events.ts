@@ -45,7 +45,7 @@ const LAGGED = {
   'too-far-behind': 'the agent is too far behind',
   'no-subscriber': '`received$` had no subscriber',
   'no-listener': 'the target had no listener',
-  'crash-before-listener': 'the app crashed before the target had a listener',
+  'crash-before-listener': 'the app crashed before it had a listener',
   'no-node': 'the node has not come to this tab',
 };
 

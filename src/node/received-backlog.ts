@@ -3,12 +3,14 @@
  * those that nobody reads. They count as delivered, so nothing else would bring them again.
  */
 import type { Observable, Subscriber } from 'rxjs';
+import { Buffer } from '#platform';
 import type { AgentEvent, Mark, Rumor, Trust } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
 import { laggedEvent, missedEvent } from '../base/loss-events.ts';
 import { BoundedCounters, shouldReport } from '../base/util/bounded-counters.ts';
 import { BACKLOG_MS, sizeOf, UnreadQueue, type UnreadLimits } from '../base/util/unread-queue.ts';
 import { GOSSIP_UNKNOWN } from '../marks/name-validation.ts';
+import type { Store } from '../store/store.ts';
 import { dropIfBlocked } from '../wrapper/rumor/blocked-since.ts';
 
 const liveStreams = new WeakMap<object, unknown>();
@@ -24,31 +26,50 @@ export function liveOf<Stream extends Observable<unknown>>(received$: Stream): S
   return (liveStreams.get(received$) as Stream | undefined) ?? received$;
 }
 
+interface BacklogPort {
+  readonly app: string;
+  readonly limits: UnreadLimits;
+  readonly clock: Clock;
+  /** `undefined` in a group, which knows no blocks. */
+  readonly trust: Trust | undefined;
+  /** `undefined` for an app that leaves nothing on disk, and in a group. */
+  readonly store: Pick<Store, 'readMeta' | 'writeMeta'> | undefined;
+  report(event: AgentEvent): void;
+}
+
 export class ReceivedBacklog {
-  readonly #clock: Clock;
-  readonly #report: (event: AgentEvent) => void;
-  readonly #trust: Trust | undefined;
+  readonly #port: BacklogPort;
+  /** The key of {@link #atRisk} on disk. The messages are only in RAM, so a crash leaves just their number. */
+  readonly #key: string;
+  #atRisk = 0;
   readonly #unread = new BoundedCounters();
   #queue: UnreadQueue<Rumor> | undefined;
   #untilMs = Infinity;
   /** The app's subscribers, without those of {@link liveOf}. */
   #readers = 0;
 
-  /** @param trust `undefined` in a group, which knows no blocks */
-  constructor(limits: UnreadLimits, clock: Clock, report: (event: AgentEvent) => void, trust?: Trust) {
-    this.#trust = trust;
-    this.#clock = clock;
-    this.#report = report;
-    this.#queue = new UnreadQueue(limits, ({ data }) => sizeOf(data));
+  constructor(port: BacklogPort) {
+    this.#port = port;
+    this.#key = `~unread ${port.app}`;
+    this.#queue = new UnreadQueue(port.limits, ({ data }) => sizeOf(data));
+  }
+
+  /** Reports the messages that a crash has taken from the last run. Call it as the agent starts. */
+  async reportCrash(): Promise<void> {
+    const saved = await this.#port.store?.readMeta(this.#key);
+    if (saved === undefined) return;
+    this.#port.report(laggedEvent('crash-before-listener', { count: Number(Buffer.from(saved).toString()) }));
+    this.#save();
   }
 
   started(): void {
-    this.#untilMs = this.#clock.now() + BACKLOG_MS;
+    this.#untilMs = this.#port.clock.now() + BACKLOG_MS;
   }
 
   /** Reports are sampled once the backlog has ended, since a node may only forward. */
   push(rumor: Rumor): void {
     const queue = this.#openQueue();
+    if (queue !== undefined && needsReader(rumor)) this.#setAtRisk(this.#atRisk + 1);
     if (queue !== undefined) return queue.push(rumor);
     if (this.#readers > 0 || !needsReader(rumor)) return;
     const count = this.#unread.add(rumor.mark);
@@ -63,16 +84,19 @@ export class ReceivedBacklog {
     if (queue === undefined) return;
     this.#queue = undefined;
     let uncertain = 0;
+    let taken = 0;
     while (queue.length > 0 && !subscriber.closed) {
       const rumor = queue.shift()!;
+      if (needsReader(rumor)) taken += 1;
       const counted = this.#dropIfBlocked(rumor);
       if (counted === undefined) subscriber.next(rumor);
       else uncertain += counted.length;
     }
-    if (uncertain > 0) this.#report(missedEvent('blocked', { count: uncertain }));
+    if (uncertain > 0) this.#port.report(missedEvent('blocked', { count: uncertain }));
     if (queue.length > 0) this.#queue = queue;
     const count = queue.takeLost();
-    if (count > 0) this.#report(laggedEvent('no-subscriber', { count }));
+    if (count > 0) this.#port.report(laggedEvent('no-subscriber', { count }));
+    this.#setAtRisk(queue.length > 0 ? Math.max(0, this.#atRisk - taken - count) : 0);
   }
 
   /** Drops the backlog. The event of the oldest message's mark also counts those that did not fit. */
@@ -80,24 +104,35 @@ export class ReceivedBacklog {
     const unread = this.#queue?.takeAll().filter((rumor) => needsReader(rumor) && !this.#dropIfBlocked(rumor)) ?? [];
     const overflow = this.#queue?.takeLost() ?? 0;
     this.#queue = undefined;
+    this.#setAtRisk(0);
     for (const mark of new Set(unread.map((rumor) => rumor.mark))) {
       const rumors = unread.filter((rumor) => rumor.mark === mark);
       this.#reportUnheard(mark, rumors.length + (mark === unread[0]?.mark ? overflow : 0), rumors);
     }
   }
 
+  #setAtRisk(count: number): void {
+    if (count === this.#atRisk) return;
+    this.#atRisk = count;
+    this.#save();
+  }
+
+  #save(): void {
+    this.#port.store?.writeMeta(this.#key, Buffer.from(this.#atRisk > 0 ? `${this.#atRisk}` : ''));
+  }
+
   #dropIfBlocked({ src, by }: Rumor): ReturnType<typeof dropIfBlocked> {
-    return dropIfBlocked(src, by, { trust: this.#trust });
+    return dropIfBlocked(src, by, { trust: this.#port.trust });
   }
 
   #openQueue(): UnreadQueue<Rumor> | undefined {
-    if (this.#queue !== undefined && this.#clock.now() > this.#untilMs) this.end();
+    if (this.#queue !== undefined && this.#port.clock.now() > this.#untilMs) this.end();
     return this.#queue;
   }
 
   #reportUnheard(mark: Mark, count: number, value: readonly Rumor[]): void {
     const reason = `\`${mark}\` arrived while nothing read \`received$\`. Subscribe right after \`node.run\`.`;
-    this.#report({ name: 'unheard', method: mark, reason, count, value });
+    this.#port.report({ name: 'unheard', method: mark, reason, count, value });
   }
 }
 

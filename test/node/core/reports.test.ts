@@ -4,7 +4,7 @@ import { catchError, concatMap, filter, map, of, pipe, retry, take } from 'rxjs'
 import * as z from 'zod';
 import { sentenceOf } from '../../../src/node/problems/sentences.ts';
 import type { Message, Operator } from '../../../src/wrapper/intercept/operator-types.ts';
-import { circleOf, lines, printed, type Scene } from './circle.ts';
+import { circleOf, lines, printed, type Person, type Scene } from './circle.ts';
 
 const SHORT = { schema: z.string().max(5) };
 
@@ -66,6 +66,39 @@ describe('an app of `{}` gets `unheard`, and prints nothing', () => {
     await ann.say(lines(5, 'later'));
     await circle.pass(2_000);
     expect([bob.told('unheard'), bob.heard, printed]).toEqual([['1', '2', '4'], lines(5, 'later'), []]);
+  });
+});
+
+describe('an app of `{}` that is killed before it has read `received$`', () => {
+  async function restartedAfter(end: (bob: Person) => Promise<void>): Promise<readonly string[]> {
+    const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'bare' }, bob: { listens: false } });
+    await bob.close();
+    await ann.say(lines(3));
+    await bob.start();
+    await circle.pass(5_000);
+    await end(bob);
+    for (let starts = 0; starts < 2; starts += 1) {
+      await bob.start();
+      await bob.close();
+    }
+    return bob.told('lagged');
+  }
+
+  test('gets `lagged` at its next start, and only then', async () => {
+    expect(await restartedAfter((bob) => bob.kill())).toEqual(['crash-before-listener 3']);
+  });
+
+  test('gets none after a close', async () => {
+    expect(await restartedAfter((bob) => bob.close())).toEqual([]);
+  });
+
+  test('gets none for the messages that it has read', async () => {
+    const readAndKill = async (bob: Person): Promise<void> => {
+      bob.listen();
+      await bob.say('thanks');
+      await bob.kill();
+    };
+    expect(await restartedAfter(readAndKill)).toEqual([]);
   });
 });
 
