@@ -1,5 +1,5 @@
 /** Splits the effects of one event into the changes to commit, and the messages to send after the commit. */
-import type { CountReport, Effect, FactEffect, LastingPokeEffect, PublishEffect } from '../../../base/agent.ts';
+import type { CountReport, Effect, FactEffect, LastingPokeEffect, PublishEffect, Report } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { isReserved } from '../../../marks/reserved-paths.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
@@ -14,6 +14,16 @@ export type OutgoingEffect =
 /** The effects of an agent's handler that are performed only after the state changes of the same event are on disk. */
 export type LaterEffect = OutgoingEffect | Extract<Effect, { type: 'deliver' | 'report' }>;
 
+const LOSSES: readonly string[] = [
+  'invalid-data',
+  'not-accepted',
+  'dropped',
+  'operator-dropped',
+  'quarantine-full',
+  'quarantine-spoilt',
+  'held-spoilt',
+];
+
 export interface Transaction {
   readonly saves: readonly ValueChange[];
   readonly timers: readonly TimerChange[];
@@ -22,6 +32,8 @@ export interface Transaction {
   readonly lasting: readonly LastingPokeEffect[];
   readonly later: readonly LaterEffect[];
   readonly counted: readonly CountReport[];
+  /** The events that say what this transaction gives up. Nothing would repeat them after a crash. */
+  readonly losses: readonly Report[];
   /** The reason, if the agent refused the poke or watch. Then the event has no other effects. */
   readonly refused: string | undefined;
   readonly reply: unknown;
@@ -41,6 +53,7 @@ export const NOTHING: Transaction = Object.freeze({
   lasting: NONE,
   later: NONE,
   counted: NONE,
+  losses: NONE,
   refused: undefined,
   reply: undefined,
 });
@@ -79,6 +92,7 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
   let lasting: readonly LastingPokeEffect[] = NONE;
   let later: readonly LaterEffect[] = NONE;
   let counted: readonly CountReport[] = NONE;
+  let losses: readonly Report[] = NONE;
   let reply: unknown;
   for (const effect of effects) {
     switch (effect.type) {
@@ -120,13 +134,18 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
         };
       case 'report':
         if (effect.report.type === 'counted') counted = appended(counted, effect.report);
+        else if (isLoss(effect.report)) losses = appended(losses, effect.report);
         else later = appended(later, effect);
         break;
       default:
         later = appended(later, effect);
     }
   }
-  return { saves, timers, remember, publish, lasting, later, counted, refused: undefined, reply };
+  return { saves, timers, remember, publish, lasting, later, counted, losses, refused: undefined, reply };
+}
+
+function isLoss(report: Report): boolean {
+  return report.type === 'event' && LOSSES.includes(report.event.name);
 }
 
 /**

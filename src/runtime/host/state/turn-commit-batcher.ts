@@ -2,7 +2,7 @@
  * Group commit for one agent: batches the events of a turn into one write, and holds back their messages until it is on
  * disk. The outcomes of the events are reported in the order in which they were handled.
  */
-import type { CountReport, Seen } from '../../../base/agent.ts';
+import type { CountReport, Report, Seen } from '../../../base/agent.ts';
 import { assert } from '../../../base/errors.ts';
 import type { RumorId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
@@ -19,6 +19,7 @@ interface Batch {
   /** The number of all events in the batch, including those that `events` omits. */
   count: number;
   readonly counted: Record<CountReport['what'], number>;
+  readonly losses: Report[];
   readonly saves: ValueChange[];
   readonly timers: TimerChange[];
   readonly remember: Remembered[];
@@ -35,7 +36,7 @@ export class TurnCommitBatcher {
   readonly #limits: NodeLimits;
   readonly #keepsRumors: boolean;
   readonly #ended: (event: EndedEvent, error: Error | undefined) => void;
-  readonly #report: (report: CountReport) => void;
+  readonly #report: (report: Report) => void;
   /** The batch that collects events until the next {@link write}. */
   #open: Batch | undefined;
   /** The batches that were appended to the store and are not on disk yet, in order. */
@@ -55,7 +56,7 @@ export class TurnCommitBatcher {
     limits: NodeLimits,
     keepsRumors: boolean,
     ended: (event: EndedEvent, error: Error | undefined) => void,
-    report: (report: CountReport) => void,
+    report: (report: Report) => void,
   ) {
     this.#agent = agent;
     this.#store = store;
@@ -94,12 +95,14 @@ export class TurnCommitBatcher {
     const { event, result, run } = ended;
     if (batch === undefined && !isChange) {
       for (const report of result.counted) this.#report(report);
+      for (const report of result.losses) this.#report(report);
       return this.#ended(ended, undefined);
     }
     batch ??= this.#open = newBatch();
     const isQuiet = event.answer === undefined && result.later.length + result.publish.length === 0;
     if (!isQuiet || batch.events.at(-1)?.run !== run) batch.events.push(ended);
     for (const { what, count } of result.counted) batch.counted[what] += count;
+    for (const report of result.losses) batch.losses.push(report);
     batch.count += 1;
     this.#events += 1;
     if (isChange) this.#addChanges(batch, ended);
@@ -131,11 +134,24 @@ export class TurnCommitBatcher {
 
   /** Appends the open batch to the store. */
   write(): void {
-    if (this.#open === undefined) return;
-    const { saves, timers, remember } = this.#open;
-    this.#written.push(this.#open);
+    const batch = this.#open;
+    if (batch === undefined) return;
+    const { saves, timers, remember } = batch;
+    this.#written.push(batch);
     this.#open = undefined;
     this.#store.append({ agent: this.#agent, saves, timers, remember }, this.#done);
+    this.#reportLosses(batch);
+  }
+
+  /**
+   * A loss is reported before the write that makes it final, since a crash in between would hide it. A failed write or
+   * a crash can therefore repeat the report.
+   */
+  #reportLosses({ counted, losses }: Batch): void {
+    const count = counted.blocked;
+    counted.blocked = 0;
+    if (count > 0) this.#report({ type: 'counted', what: 'blocked', count });
+    for (const report of losses.splice(0)) this.#report(report);
   }
 
   /** Completes the oldest batch, since the store answers in the order of the appends. */
@@ -149,7 +165,10 @@ export class TurnCommitBatcher {
     if (dependent !== undefined) this.#end(dependent, error);
   };
 
-  #end({ events, bytes, count: all, counted }: Batch, error: Error | undefined): void {
+  #end(batch: Batch, error: Error | undefined): void {
+    const { events, bytes, count: all, counted } = batch;
+    // Events without changes join a batch that is being written.
+    this.#reportLosses(batch);
     this.#bytes -= bytes;
     this.#events -= all;
     if (error === undefined)
@@ -160,7 +179,7 @@ export class TurnCommitBatcher {
 
 function newBatch(): Batch {
   const counted = { published: 0, received: 0, relayed: 0, blocked: 0 };
-  return { events: [], count: 0, counted, saves: [], timers: [], remember: [], bytes: 0 };
+  return { events: [], count: 0, counted, losses: [], saves: [], timers: [], remember: [], bytes: 0 };
 }
 
 /** The seen-set entry for a delivered rumor. It is written even if the handler failed. */
