@@ -1,7 +1,7 @@
 /** Each cell of the two tables under "What happens to a message" in docs/concepts/guarantees.md has a story here. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import { concatMap, firstValueFrom, map, take } from 'rxjs';
+import { concatMap, filter, firstValueFrom, map, take } from 'rxjs';
 import * as z from 'zod';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { turn } from '../../support/until.ts';
@@ -329,7 +329,16 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     }
   },
 
-  async '`accept` throws'() {
+  async '`incoming` filters the message'() {
+    const scene = await inLine({ incoming: filter(({ data }: Message) => data !== 'bad') });
+    await scene.ann.say(['bad', 'good']);
+    expect(await settled(scene)).toEqual([['good'], ['bad', 'good']]);
+  },
+
+  async '`accept` refuses the message, or throws'() {
+    const refusing = await inLine({ accept: ({ data }: Message) => data !== 'bad' });
+    await refusing.ann.say(['bad', 'good']);
+    expect([await settled(refusing), refusing.bob.told('not-accepted')]).toEqual([[['good'], ['good']], ['1']]);
     const scene = await inLine({ accept: ({ data }: Message) => (failAt(data as string), true) });
     await scene.ann.say(['bad', 'good']);
     expect([await settled(scene), scene.bob.told('failed')]).toEqual([[['good'], ['good']], ['1']]);

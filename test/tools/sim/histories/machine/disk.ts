@@ -21,13 +21,28 @@ export class Disk {
   process = 0;
   /** Kills the node ahead of a write, or between a write and its acknowledgement. */
   crash: { writesLeft: number; readonly isWritten: boolean; kill(): void } | undefined;
+  /** The write at which this reaches 0 fails, and the next one works again. */
+  writesToFailure = Infinity;
+  hasFailedOnce = false;
+  /** How often a write has failed after one that had worked. */
+  outages = 0;
+  /** How long a write takes. A process that is killed meanwhile writes nothing. */
+  writeMs = 0;
+  /** Runs ahead of each write of a living process. */
+  beforeWrite: () => void = () => undefined;
   /** Sees each value that goes to the database. */
   onWrite: (value: Uint8Array) => void = () => undefined;
+
+  #isFailing = false;
 
   constructor(original?: Disk) {
     this.entries = new Map(original?.entries);
     this.folders = new Map([...(original?.folders ?? [])].map(([group, files]) => [group, new Map(files)]));
     this.generation = original === undefined ? 0 : original.generation + 1;
+  }
+
+  get mayFail(): boolean {
+    return this.isFull || this.hasFailedOnce || this.writesToFailure < Infinity;
   }
 
   /** Whether a value in the database contains this. */
@@ -37,9 +52,22 @@ export class Disk {
 
   /** @param needsRoom `false` for a change that only deletes */
   write(process: number, change: () => void, needsRoom: boolean = true): Promise<void> {
+    if (this.writeMs === 0) return this.#writeNow(process, change, needsRoom);
+    return new Promise((resolve) => setTimeout(resolve, this.writeMs)).then(() =>
+      this.#writeNow(process, change, needsRoom),
+    );
+  }
+
+  #writeNow(process: number, change: () => void, needsRoom: boolean): Promise<void> {
     if (process !== this.process) return never();
-    if (this.isFull && needsRoom)
-      return Promise.reject(Object.assign(new Error('No space left on device'), { code: 'ENOSPC' }));
+    this.beforeWrite();
+    this.writesToFailure -= 1;
+    const failsOnce = this.writesToFailure === 0;
+    this.hasFailedOnce ||= failsOnce;
+    const fails = failsOnce || (this.isFull && needsRoom);
+    if (fails && !this.#isFailing) this.outages += 1;
+    this.#isFailing = fails;
+    if (fails) return Promise.reject(Object.assign(new Error('No space left on device'), { code: 'ENOSPC' }));
     const { crash } = this;
     if (crash === undefined || (crash.writesLeft -= 1) > 0) return Promise.resolve(change());
     if (crash.isWritten) change();

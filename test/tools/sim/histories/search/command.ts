@@ -3,17 +3,21 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { seedsIn } from '../command.ts';
+import { drawCore } from './draw-core.ts';
 import { draw } from './draw.ts';
 import { hasRow, parsed, printed, type History } from './history.ts';
 import { mutantChanges, MUTANTS } from './mutants.ts';
 import { openSearch, type SearchPool } from './search-pool.ts';
 import { shrink } from './shrink.ts';
 import { Summary } from './summary.ts';
+import { faultsOf, STORIES } from './sweep.ts';
 import { FEATURES } from './tables/features.ts';
 import type { Result } from './worker.ts';
 
 const USAGE = `Usage: npm run search -- [options]
   --seeds 1-100,7     the histories to run (default 1-100)
+  --core              draws only the core, and all of it
+  --sweep             fails each write of the core's stories, in place of seeds
   --history <file>    runs a history as it was printed
   --without <rows>    draws none of these settings, bounds, steps or manners
   --processes 2       how many run at once (default: one for each core)
@@ -30,6 +34,8 @@ const OPTIONS = {
   without: text,
   processes: text,
   mutant: text,
+  core: flag,
+  sweep: flag,
   'no-shrink': flag,
   log: flag,
 };
@@ -37,23 +43,34 @@ type Values = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-function historiesOf({ history, seeds = '1-100', without, mutant = '' }: Values): readonly History[] {
+const mayShow = (history: History, mutant = ''): boolean =>
+  (MUTANTS[mutant]?.rows ?? []).every((row) => hasRow(history, row));
+
+async function sweptHistories(pool: SearchPool, mutants: readonly string[]): Promise<readonly History[]> {
+  const histories: History[] = [];
+  for (const story of Object.values(STORIES).filter((one) => mayShow(one, mutants[0])))
+    histories.push(story, ...faultsOf(story, (await pool.run({ ...story, mutants })).writes));
+  return histories;
+}
+
+function historiesOf({ history, seeds = '1-100', without, mutant, core }: Values): readonly History[] {
   if (history !== undefined) return [parsed(readFileSync(history, 'utf8'))];
+  if (core && without !== undefined) throw new RangeError('--core takes no --without.');
   const rows = without?.split(',') ?? [];
   if (!rows.every((row) => FEATURES.includes(row))) throw new RangeError(`The rows are ${FEATURES.join(', ')}.`);
-  const needed = MUTANTS[mutant]?.rows ?? [];
-  const drawn = seedsIn(seeds).map((seed) => draw(seed, rows));
-  return drawn.filter((one) => needed.every((row) => hasRow(one, row)));
+  const drawn = seedsIn(seeds).map((seed) => (core ? drawCore(seed) : draw(seed, rows)));
+  return drawn.filter((one) => mayShow(one, mutant));
 }
 
 async function search(values: Values, pool: SearchPool): Promise<Summary> {
   const { mutant, log: isLogged = false } = values;
   const processes = Number(values.processes ?? availableParallelism());
   if (!Number.isInteger(processes) || processes < 1) throw new RangeError('--processes takes a whole number from 1.');
-  const histories = historiesOf(values).values();
+  const mutants = mutant ? [mutant] : [];
+  const histories = (values.sweep ? await sweptHistories(pool, mutants) : historiesOf(values)).values();
   const summary = new Summary();
   async function run(history: History): Promise<Result> {
-    const result = await pool.run({ ...history, isLogged, mutants: mutant ? [mutant] : [] });
+    const result = await pool.run({ ...history, isLogged, mutants });
     const failsAnyway = mutant && result.violation && (await pool.run(history)).violation;
     return { ...result, history, violation: failsAnyway ? undefined : result.violation };
   }
@@ -64,10 +81,10 @@ async function search(values: Values, pool: SearchPool): Promise<Summary> {
       summary.add(result);
       result.lines.forEach(print);
       if (result.violation === undefined) continue;
-      const shrunk = values['no-shrink'] || values.log ? undefined : await shrink(result, run);
+      const shrunk = values['no-shrink'] || values.log || values.sweep ? undefined : await shrink(result, run);
       const { promise, text } = shrunk?.violation ?? result.violation;
       print(`Seed ${history.seed} breaks ${promise}: ${text}`);
-      if (shrunk) print(printed(shrunk.history));
+      if (shrunk ?? values.sweep) print(printed(shrunk?.history ?? history));
     }
   }
   const ends = await Promise.allSettled(Array.from({ length: processes }, work));

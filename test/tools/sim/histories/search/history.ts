@@ -1,5 +1,6 @@
 /** A history is plain data. No step knows another, so a shrink can leave out any step, field, setting or bound. */
 import type { Bounds } from './tables/bounds.ts';
+import type { CoreManners, CoreSettings } from './tables/core.ts';
 import type { Manners } from './tables/manners.ts';
 import type { Settings } from './tables/settings.ts';
 import type { Args, StepName } from './tables/steps.ts';
@@ -14,7 +15,7 @@ export const itemLifeOf = ({ itemHours }: Settings): number => (itemHours ? item
 
 export type Person = 'Ann' | 'Bob' | 'Cat' | 'Dan';
 
-export interface Step extends Args, Manners {
+export interface Step extends Args, Manners, CoreManners {
   readonly do: StepName;
   readonly by: Person;
 }
@@ -25,7 +26,7 @@ export type Outline = Pick<Step, 'do'> & Partial<Step>;
 export interface History {
   /** Decides the identities and all random choices of the nodes. */
   readonly seed: number;
-  readonly settings: Settings & Bounds;
+  readonly settings: Settings & Bounds & CoreSettings;
   readonly steps: readonly Step[];
 }
 
@@ -54,11 +55,14 @@ export interface Choice extends Feature {
   readonly values: readonly unknown[];
 }
 
-/** @param row the name of a setting, a step or a manner, or `name=value`, or `!name` for one that is absent */
+/** @param row the name of a setting, a trait, a step or a manner, or `name=value`, or `!name` for one that is absent */
 export function hasRow(history: History, row: string): boolean {
   if (row.startsWith('!')) return !hasRow(history, row.slice(1));
   const fields = [history.settings, ...history.steps].flatMap((one) => Object.entries(one));
-  return fields.some(([name, value]) => [name, `${name}=${value}`].includes(row) || (name === 'do' && value === row));
+  return fields.some(([field, value]) => {
+    const name = field.replace(/Of(Ann|Bob|Cat|Dan)$/, '');
+    return [name, `${name}=${value}`].includes(row) || (name === 'do' && value === row);
+  });
 }
 
 /** As it stands in `past-faults.ts`. */

@@ -34,6 +34,23 @@ test('a limit or a fault requires its report, or quotes a row of the silent loss
   expect(silent.filter(([, { manual }]) => !rows.includes(manual)).map(([name]) => name)).toEqual([]);
 });
 
+const ALL_EXCUSES = Object.entries({ ...EXCUSES, ...LAPSE_EXCUSES });
+
+test('the number of faults among the excuses only falls', () => {
+  // Lower it when you mend one. A new one needs an old one mended.
+  expect(ALL_EXCUSES.filter(([, excuse]) => excuse.class === 'fault')).toHaveLength(17);
+});
+
+test("no excuse of the core is a fault, and each quotes a cell of the core's guarantees", () => {
+  const [page = ''] = readFileSync(new URL('concepts/guarantees.md', DOCS), 'utf8').split('\n## Outboxes\n');
+  const cells = page.match(/^\|.*/gm)?.flatMap((row) => row.split('|')) ?? [];
+  const wrong = ALL_EXCUSES.filter(
+    ([, { isCore, manual, class: kind }]) =>
+      isCore && (kind === 'fault' || !cells.some((cell) => cell.includes(manual))),
+  );
+  expect(wrong.map(([name]) => name)).toEqual([]);
+});
+
 test('a third of the seeds have neither a small bound nor a rare fault', () => {
   const isUsual = (history: History): boolean =>
     UNUSUAL.every((name) => !new RegExp(`\\b${name}\\b`).test(printed(history)));
@@ -86,6 +103,7 @@ async function shrunk(failing: History, fails: (history: History) => boolean): P
       features: [],
       duties: {},
       falseAlarms: [],
+      writes: {},
       lines: [],
     };
   }

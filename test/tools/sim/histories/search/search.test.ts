@@ -1,10 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { draw } from './draw.ts';
-import { printed, type History } from './history.ts';
+import type { History } from './history.ts';
 import { PAST_FAULTS } from './past-faults.ts';
-import { openSearch, type SearchPool } from './search-pool.ts';
-import { shrink } from './shrink.ts';
+import { openSearch, runOrShrink, type SearchPool } from './search-pool.ts';
 import { Summary } from './summary.ts';
 import type { Result } from './worker.ts';
 
@@ -16,14 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-async function expectToHold(history: History): Promise<Result> {
-  const result = await pool.run(history);
-  if (result.violation === undefined) return result;
-  const shrunk = await shrink(result, (one) => pool.run(one));
-  throw new Error(
-    `${JSON.stringify(shrunk.violation)}\nFor \`npm run search -- --history <file>\`:\n${printed(shrunk.history)}`,
-  );
-}
+const expectToHold = (history: History): Promise<Result> => runOrShrink(pool, history);
 
 const summary = new Summary();
 test.each(SEEDS)('history %i keeps every promise', async (seed) => summary.add(await expectToHold(draw(seed))));

@@ -3,6 +3,7 @@ import { isPlain } from './draw.ts';
 import { EXCUSES } from './model/excuses.ts';
 import { LAPSE_EXCUSES } from './model/lapses.ts';
 import { BOUNDS } from './tables/bounds.ts';
+import { CORE_BOUNDS } from './tables/core.ts';
 import { canMeet, FEATURES } from './tables/features.ts';
 import type { Result } from './worker.ts';
 
@@ -25,15 +26,18 @@ export class Summary {
   /** By code, the seed of each device that has printed a loss of lines which all arrived. */
   readonly #falseAlarms = new Map<string, number[]>();
   #seeds = 0;
+  #isCore = true;
   #duties = 0;
   #cpuMs = 0;
 
   add({ history, violation, features, duties, falseAlarms, cpuMs }: Result): void {
     this.#seeds += 1;
+    this.#isCore &&= history.settings.core === true;
     this.#cpuMs += cpuMs;
     if (violation !== undefined) this.failed.push(history.seed);
     for (const code of falseAlarms) this.#falseAlarms.set(code, [...(this.#falseAlarms.get(code) ?? []), history.seed]);
-    for (const name of [...features, ...pairsOf(features)]) this.#counts.set(name, this.count(name) + 1);
+    for (const name of [...features, ...(history.settings.core ? [] : pairsOf(features))])
+      this.#counts.set(name, this.count(name) + 1);
     for (const [name, count] of Object.entries(duties)) {
       this.#counts.set(name, this.count(name) + count);
       this.#duties += count;
@@ -55,13 +59,13 @@ export class Summary {
       ([code, seeds]) => `${code} ${seeds.length} (seeds ${seeds.slice(0, MAX_NAMED_SEEDS).join(' ')})`,
     );
     return [
-      `Seeds that reached a bound: ${counted(Object.keys(BOUNDS))}`,
-      `Pairs of features that met: ${possible.length - unmet.length} of ${possible.length}`,
+      `Seeds that reached a bound: ${counted(Object.keys(this.#isCore ? CORE_BOUNDS : BOUNDS))}`,
+      ...(this.#isCore ? [] : [`Pairs of features that met: ${possible.length - unmet.length} of ${possible.length}`]),
       ...(unmet.length > 0 && unmet.length <= MAX_NAMED_PAIRS ? [`Never met: ${unmet.join(', ')}`] : []),
       `Seeds with a line for some friends alone: ${this.count('addressedLine')}`,
       `Duties: ${this.#duties}, ${counted(['kept', 'broken'])}`,
-      `Excused, and somebody was told: ${counted(excuses(true))}`,
-      `Excused, and nobody was told: ${counted(excuses(false))}`,
+      `Excused, and somebody was told: ${counted(excuses(true, this.#isCore))}`,
+      `Excused, and nobody was told: ${counted(excuses(false, this.#isCore))}`,
       `Of those, faults: ${this.silentFaults.plain} in plain seeds, and ${this.silentFaults.other} in the others`,
       ...(this.plainFaults.length > 0 ? [`In plain seeds: ${this.plainFaults.join(', ')}`] : []),
       `Devices that printed a loss of lines which all arrived: ${alarms.join(', ') || 'none'}`,
@@ -70,6 +74,8 @@ export class Summary {
   }
 }
 
-function excuses(areTold: boolean): readonly string[] {
-  return ROWS.flatMap(([name, { isTold = false }]) => (isTold === areTold ? name : []));
+function excuses(areTold: boolean, isOfCore: boolean): readonly string[] {
+  return ROWS.flatMap(([name, { isTold = false, isCore }]) =>
+    isTold === areTold && (isCore || !isOfCore) ? name : [],
+  );
 }

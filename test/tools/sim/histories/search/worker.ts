@@ -1,6 +1,6 @@
 /** The entry of the search's bundle: a process that runs the histories which its parent asks for, one at a time. */
 import { loadAll } from '../../../../../src/base/util/lazy-import.ts';
-import { takeOverGlobals } from '../machine/machine.ts';
+import { machine, takeOverGlobals } from '../machine/machine.ts';
 import type { History } from './history.ts';
 import { run, type Outcome } from './run.ts';
 import { PROBES } from './world/probes.ts';
@@ -18,8 +18,7 @@ async function work({ isLogged = false, mutants = [], ...history }: Job): Promis
   return { ...outcome, cpuMs: (user + system) / 1_000 };
 }
 
-// Nodes print each loss, which the model has from their events.
-Object.assign(console, { warn: () => undefined });
+Object.assign(console, { warn: () => (PROBES.printedAtMs = machine.time.nowMs) });
 // Code that loads during the first history would make it differ from the same history later.
 const loaded = loadAll().then(takeOverGlobals);
 process.on('message', (job: Job) => {

@@ -1,4 +1,5 @@
 /** Why an excuse is allowed. A sentence in the manual is no report, so a documented loss can still be a fault. */
+import type { Ledger } from './ledger.ts';
 
 export interface Classified {
   /**
@@ -10,8 +11,12 @@ export interface Classified {
   readonly class: 'inherent' | 'choice' | 'limit' | 'fault';
   /** The sentence that allows it. A silent limit or fault quotes a row of the silent losses in the known issues. */
   readonly manual: string;
+  /** Only these apply under `--core`. None is a fault, and each quotes a cell of the guarantees' tables. */
+  readonly isCore?: true;
   /** It requires an event, a status or an error that has told somebody. */
   readonly isTold?: true;
 }
+
+export const mayApply = ({ settings }: Ledger, { isCore }: Classified): boolean => !settings.core || isCore === true;
 
 export const isSilentLoss = (excuse: Classified): boolean => !excuse.isTold && /limit|fault/.test(excuse.class);

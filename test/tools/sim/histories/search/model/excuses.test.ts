@@ -225,7 +225,7 @@ const CASES: Readonly<Record<string, Case>> = {
   *'follows-too-many'({ ledger, bob, tell, lapse }) {
     tell(bob, 'evicted', { code: 'outboxes' });
     yield lapse('closes', bob);
-    bob.startedAt = ledger.tick();
+    bob.starts.push(ledger.tick());
     yield lapse('closes', bob);
   },
   *'introduces-again'({ ledger, ann, cat, add, lapse }) {

@@ -11,6 +11,8 @@ export interface Duty {
   /** The item that it ends or answers, or else the message itself. */
   readonly since: Message;
   readonly ways: readonly Way[];
+  /** The reader's own disk has had the line, or its author's `onWatch` offers it. No backlog is needed then. */
+  readonly source?: 'disk' | 'answer';
   /** The messages that this reader lacks, by the report whose count they have used. */
   readonly counted: Map<Report, ReadonlySet<Message>>;
 }
@@ -34,7 +36,7 @@ export function gapsOn(duty: Duty, way: Way): readonly Gap[] {
   const senders = present.filter((phone) => !isFlood(duty) || message.holders.has(phone));
   const lacking = present.filter((phone) => phone === reader || !hasPassed(duty, phone));
   // A stem leaves the way.
-  if (ledger.settings.pass) return pairs(senders, lacking).filter(areNeighbours);
+  if (ledger.settings.pass) return pairs(senders, lacking).filter((gap) => ledger.settings.open ?? areNeighbours(gap));
   // Replies and endings follow their item.
   const carriers = ledger.versions(since.key).flatMap(({ holders }) => [...holders.keys()].map(({ person }) => person));
   if (!isFlood(duty) && !way.every((person) => carriers.includes(person))) return [];

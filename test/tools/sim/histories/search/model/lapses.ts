@@ -1,7 +1,9 @@
 /** The excuses for what must not happen, such as a repeat. Like those for duties, each quotes the manual. */
 import { DAY, ITEM_LIFE_MS } from '../history.ts';
+import { setupOf } from '../tables/core.ts';
 import { MIN_APART_BYTES } from './circumstances.ts';
-import type { Classified } from './excuse-classes.ts';
+import { offers, wasDurable } from './core-reach.ts';
+import { mayApply, type Classified } from './excuse-classes.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
 import type { Phone } from './phone.ts';
 import { isOneOf, wasSwept, type Cause } from './reports.ts';
@@ -36,6 +38,11 @@ const isEcho = ({ phone, message }: Lapse): boolean => message?.by === phone && 
 
 const isEchoLate = ({ settings }: Ledger, { newer = 0 }: Lapse): boolean =>
   newer >= (settings.MAX_PENDING_ECHOES ?? Infinity);
+
+/** Whether the app has begun another run since the writing. A failed write and an exception restart it, too. */
+const hasRestarted = ({ phone, message }: Lapse): boolean =>
+  phone.openedAt > (message?.tick ?? Infinity) ||
+  phone.reported(['store-failed', 'failed'], message?.tick ?? Infinity) > 0;
 
 /** Such an event comes once after each start. */
 const hasWarned = ({ reports, startedAt }: Phone, cause: Cause): boolean =>
@@ -73,7 +80,8 @@ function mayHoldUp(ledger: Ledger, message: Message, sender: Phone, reader: Phon
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'forwarded-late': {
     class: 'inherent',
-    manual: 'A friend forwards a message that came without hops left only once a shorter way brings it again',
+    isCore: true,
+    manual: 'The friend forwards it only once a shorter way brings it again',
     promises: ['order'],
     applies: (_, { message, sender }) =>
       message !== undefined &&
@@ -83,23 +91,27 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       sender.policies(message.tick).some(({ friends }) => friends.includes(message.by)),
   },
   'own-from-quarantine': {
-    class: 'fault',
-    manual: 'Her handler then gets her own message, as if a friend had sent it.',
+    class: 'inherent',
+    isCore: true,
+    manual: 'The author gets it after the second update, as if a friend had sent it.',
     promises: ['once'],
     applies: ({ settings }, { phone, message }) =>
       settings.pass !== undefined &&
       message?.mark === 'extra-line' &&
       message.by === phone &&
+      phone.lackedMarkAt > message.tick &&
       !phone.handled.has(message),
   },
   'id-evicted': {
     class: 'inherent',
-    manual: 'A message whose id was evicted may be delivered again.',
+    isCore: true,
+    manual: 'An agent can get the message again',
     promises: ['once'],
     applies: (_, { phone, message }) => phone.seenFullAt > (message?.tick ?? Infinity),
   },
   'id-expired': {
     class: 'inherent',
+    isCore: true,
     manual: 'An id is older than `limits.seenRetentionMs`',
     promises: ['once'],
     applies: ({ settings, port }, { message }) =>
@@ -107,10 +119,49 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'own-after-embargo': {
     class: 'inherent',
-    manual: 'So after a restart, an app may receive its own message as if it came from a peer.',
+    isCore: true,
+    manual: 'The author may get it, as if a friend had sent it.',
     promises: ['once'],
-    applies: ({ settings: { pass, noOutbox } }, lapse) =>
-      (pass === 'stem-now' || (pass === 'stem' && noOutbox === true)) && isEcho(lapse),
+    applies({ settings: { pass, noOutbox } }, lapse) {
+      const { phone, message } = lapse;
+      const isStem = phone
+        .policies(message?.tick ?? 0)
+        .some((one) => one.isStem ?? (pass === 'stem-now' || (pass === 'stem' && noOutbox)));
+      return isStem && isEcho(lapse) && hasRestarted(lapse);
+    },
+  },
+  'no-seen-set': {
+    class: 'choice',
+    isCore: true,
+    manual: 'Once the app has restarted, or its log has dropped the message, the app can get it again, also its own.',
+    promises: ['once'],
+    applies: ({ messages, settings: { MAX_RUMORS = Infinity } }, lapse) =>
+      !wasDurable(lapse.phone, lapse.message?.tick ?? 0) && (hasRestarted(lapse) || messages.length > MAX_RUMORS),
+  },
+  'answer-is-new': {
+    class: 'choice',
+    isCore: true,
+    manual: 'The answer is a new message, so a reader can get both.',
+    promises: ['once'],
+    applies(ledger, { message }) {
+      const { settings, phones } = ledger;
+      const changesData = (phone: Phone): boolean =>
+        setupOf(settings, phone.person).schema !== undefined || phone.policies(0).some(({ isStrict }) => isStrict);
+      return phones.some(
+        (phone) =>
+          message?.holders.has(phone) && offers(ledger, phone, message) && (!settings.byContent || changesData(phone)),
+      );
+    },
+  },
+  'answer-overtakes': {
+    class: 'choice',
+    isCore: true,
+    manual: 'It does not travel through the log, so it can overtake the log.',
+    promises: ['order'],
+    applies: (ledger, { message }) =>
+      ledger.phones.some(
+        (phone) => message?.holders.has(phone) && setupOf(ledger.settings, phone.person).form === 'offering',
+      ),
   },
   'forgotten-by-copy': {
     class: 'inherent',
@@ -124,14 +175,16 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'echo-evicted': {
     class: 'limit',
-    manual: 'A late echo can be published.',
+    isCore: true,
+    manual: 'After 16,384 newer events, the app also gets `evicted`.',
     isTold: true,
     promises: ['no-echo'],
     applies: (ledger, lapse) => isEchoLate(ledger, lapse) && hasWarned(lapse.phone, 'echoes'),
   },
   'echo-forgotten': {
-    class: 'limit',
-    manual: 'A very late echo is published as a new message.',
+    class: 'inherent',
+    isCore: true,
+    manual: 'The node publishes the echo as a new message.',
     promises: ['no-echo'],
     applies: isEchoLate,
   },
@@ -155,7 +208,8 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'passed-out-of-order': {
     class: 'choice',
-    manual: 'No order is promised between messages that different friends forward to you, or under `pass`.',
+    isCore: true,
+    manual: 'Each message takes its own walk and time, so no order is promised.',
     promises: ['order'],
     applies: ({ settings }) => settings.pass !== undefined,
   },
@@ -169,7 +223,8 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     class: 'fault',
     manual: 'The status can allow closing although a large message is not at the relay.',
     promises: ['closing'],
-    applies: (ledger, { message }) => message !== undefined && mayLackBody(ledger, message),
+    applies: (ledger, { message }) =>
+      message !== undefined && (message.bytes ?? 0) >= MIN_APART_BYTES && mayLackBody(ledger, message),
   },
   'behind-lost-body': {
     class: 'fault',
@@ -246,6 +301,19 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       const theirs = ledger.phonesOf(choice.whom);
       return theirs.some(({ isLost }) => isLost) && theirs.some((one) => !known.includes(one));
     },
+  },
+  'successor-unrecorded': {
+    class: 'limit',
+    isTold: true,
+    manual: 'They get no edit or withdrawal from you until you add them again.',
+    promises: ['choice-holds'],
+    // Records that are over their limit lack the device list by which a friend's new phone follows the lost one.
+    applies: (ledger, { phone, choice }) =>
+      ledger.settings.MAX_BACKUP_BYTES !== undefined &&
+      choice?.list === 'friends' &&
+      choice.isOn &&
+      ledger.phonesOf(choice.whom).some(({ isLost }) => isLost) &&
+      phone.reports.some(({ name, code }) => name === 'unrecovered' && code === 'friends'),
   },
   'choice-withheld': {
     class: 'inherent',
@@ -376,7 +444,9 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
 
 export function excuseOfLapse(ledger: Ledger, lapse: Lapse): string | undefined {
   const rows = Object.entries(LAPSE_EXCUSES);
-  return rows.find(([, { promises, applies }]) => promises.includes(lapse.promise) && applies(ledger, lapse))?.[0];
+  return rows.find(
+    ([, row]) => row.promises.includes(lapse.promise) && mayApply(ledger, row) && row.applies(ledger, lapse),
+  )?.[0];
 }
 
 /** Counts the first excuse that applies, or else breaks the promise. */

@@ -6,7 +6,7 @@ import { Phone, type List } from './phone.ts';
 export type PromiseName =
   | ('arrives' | 'closing' | 'no-needless-loss' | 'audience' | 'once' | 'no-echo' | 'order' | 'refused-stays')
   | ('no-stale' | 'stays-withdrawn' | 'can-withdraw' | 'choice-holds')
-  | ('accounted' | 'adds-up' | 'closes' | 'says-why' | 'explains' | 'streams' | 'confirmed')
+  | ('accounted' | 'adds-up' | 'closes' | 'says-why' | 'explains' | 'prints' | 'streams' | 'confirmed')
   | ('links' | 'rests' | 'call-works' | 'no-crash');
 
 export interface Violation {
@@ -33,6 +33,8 @@ interface Draft {
   readonly readers?: readonly Person[];
   /** It has one hop. */
   readonly isForFriends?: boolean;
+  /** Its author's `outgoing` drops it, or gives it no hops. */
+  readonly isLocal?: boolean;
 }
 
 export interface Message extends Draft {
@@ -47,6 +49,8 @@ export interface Message extends Draft {
   readonly holders: Map<Phone, number>;
   /** A call that a fault has cut off stays `open`, and may or may not take effect. */
   state: 'open' | 'saved' | 'refused';
+  /** In the core: when its readers were decided, which is at its call unless it had to wait. */
+  leftAt?: number | undefined;
   /** Of an item or a reply, once a device has listed it. */
   address?: string;
   /** A withdrawal after all devices have caught up. */
@@ -67,6 +71,14 @@ export interface Choice {
   isSaved: boolean;
 }
 
+interface Arrival {
+  readonly reader: Phone;
+  readonly message: Message;
+  readonly tick: number;
+  /** The neighbour that a handler has named. */
+  readonly src?: Phone;
+}
+
 interface Port {
   nowMs(): number;
   log(...parts: readonly unknown[]): void;
@@ -79,7 +91,7 @@ export class Ledger {
   readonly messages: Message[] = [];
   readonly choices: Choice[] = [];
   /** The arrivals whose audience is not checked yet. */
-  readonly arrivals: { readonly reader: Phone; readonly message: Message; readonly tick: number }[] = [];
+  readonly arrivals: Arrival[] = [];
   /** Checks that wait for the end of the step. */
   readonly afterStep: (() => unknown)[] = [];
   /** The name of the excuse for each lapse, and by its text for each duty that was late. */
@@ -149,6 +161,12 @@ export class Ledger {
     this.messages.push({ ...draft, number, name, by, tick, atMs: this.port.nowMs(), replaces, holders, state: 'open' });
     this.port.log(by.name, 'writes', name);
     return this.message(number);
+  }
+
+  /** Its call has resolved, or `published$` has shown it. */
+  left(message: Message): void {
+    message.state = 'saved';
+    message.leftAt ??= this.tick();
   }
 
   choose(by: Phone, list: List, whom: Person, isOn: boolean): Choice {

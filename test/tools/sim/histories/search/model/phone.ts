@@ -2,9 +2,17 @@
 import type { Person } from '../history.ts';
 import type { Message } from './ledger.ts';
 
-export type List = 'friends' | 'family' | 'blocked';
+export type List = 'friends' | 'family' | 'blocked' | CoreList;
+/** Only the core draws policies that need these. `friends` are the targets. */
+type CoreList = 'work' | 'mutuals' | 'pals' | 'anybody';
+type Lists<Name extends string> = Readonly<Record<Name, readonly Phone[]>>;
 
-export interface Policy extends Readonly<Record<List | 'own', readonly Phone[]>> {
+export interface Policy extends Lists<Exclude<List, CoreList> | 'own'>, Partial<Lists<CoreList>> {
+  /** The app has `durable: false`. */
+  readonly isVolatile?: boolean;
+  readonly isStem?: boolean;
+  /** The app is of the version `strict`. */
+  readonly isStrict?: boolean;
   readonly tell: List;
   readonly hear: List;
   readonly hops: number;
@@ -14,6 +22,8 @@ export interface Screen {
   readonly items: readonly Message[];
   readonly replies: readonly { readonly message: Message; readonly state: string | undefined }[];
   readonly entries: readonly Message[];
+  /** The lines in the saved state of an agent of the core. */
+  readonly lines?: readonly Message[] | undefined;
   readonly unansweredBy?: readonly Person[];
   readonly listStatus?: Screen['status'] | undefined;
   readonly status: {
@@ -35,13 +45,31 @@ export interface Report {
   readonly app?: string | undefined;
   readonly peer?: Phone | undefined;
   readonly detail?: unknown;
+  /** The numbers of the lines that it hands back. */
+  readonly lines?: readonly number[];
   readonly tick: number;
+  readonly atMs?: number;
+}
+
+interface Crash {
+  readonly tick: number;
+  readonly atMs: number;
+  /** It came between two writes of one turn, and not while the node was idle. */
+  readonly isAtWrite: boolean;
+  /** The friends' lines that waited in `incoming`. */
+  readonly delayed: readonly Message[];
+}
+
+interface Meeting {
+  readonly tick: number;
+  readonly atMs?: number;
+  readonly peers: readonly (Phone | undefined)[];
 }
 
 const NOBODY: Policy = { friends: [], family: [], blocked: [], own: [], tell: 'friends', hear: 'friends', hops: 2 };
 
 export const lists = (policy: Policy, list: List, person: Person): boolean =>
-  policy[list].some((phone) => phone.person === person);
+  policy[list]?.some((phone) => phone.person === person) === true;
 
 export class Phone {
   readonly person: Person;
@@ -52,8 +80,14 @@ export class Phone {
   removedAt: number | undefined;
   /** Until when it ran a version of the app without items. */
   lackedItemsUntil = 0;
-  /** When its node last started. */
-  startedAt = 0;
+  /** When its node has started. */
+  readonly starts: number[] = [];
+  /** When it last started a version of the app without the extra marks. */
+  lackedMarkAt = 0;
+  /** When its app last started. */
+  openedAt = 0;
+  /** The devices that it has dialled in vain, and so has an address of. */
+  readonly dialled = new Set<Phone | undefined>();
   /** The device that was restored from its backup. */
   successor: Phone | undefined;
   /** When the backup was made from which it was restored. */
@@ -71,11 +105,19 @@ export class Phone {
   /** When a relay last sent it old data before those that it asked for. */
   replayedAt = 0;
   /** The devices to which it had a link at the end of each meeting. */
-  readonly meetings: { readonly tick: number; readonly peers: readonly (Phone | undefined)[] }[] = [];
+  readonly meetings: Meeting[] = [];
   /** What its handler has got, in that order, and from whom. */
   readonly handled = new Map<Message, Phone | undefined>();
   /** The keys of the items whose eviction it has reported. */
   readonly evicted = new Set<string | undefined>();
+  /** The lines that its app has filtered or thrown on, and those that its `accept` has. */
+  readonly declined = new Set<Message>();
+  readonly unaccepted = new Set<Message>();
+  /** The lines that its schema has refused, each with the start of that run. */
+  readonly refused = new Map<Message, number>();
+  readonly crashes: Crash[] = [];
+  /** The times in which its app ran with a connection, a working disk and one policy. */
+  readonly #calms: { readonly fromMs: number; toMs: number }[] = [];
   readonly #policies: { readonly tick: number; readonly policy: Policy }[] = [];
   #digest = '';
 
@@ -83,6 +125,10 @@ export class Phone {
     this.person = person;
     this.name = name;
     this.bornAt = bornAt;
+  }
+
+  get startedAt(): number {
+    return this.starts.at(-1) ?? 0;
   }
 
   get isLost(): boolean {
@@ -93,11 +139,31 @@ export class Phone {
     return this.#policies.at(-1)?.policy ?? NOBODY;
   }
 
-  sees(tick: number, policy: Policy): void {
+  /** @returns whether the policy has changed */
+  sees(tick: number, policy: Policy): boolean {
     const digest = JSON.stringify(policy);
+    const hasChanged = digest !== this.#digest;
     // Nobody relies on a lost device, even if it turns up again.
-    if (digest !== this.#digest && !this.isLost) this.#policies.push({ tick, policy });
+    if (hasChanged && !this.isLost) this.#policies.push({ tick, policy });
     this.#digest = digest;
+    return hasChanged;
+  }
+
+  noteCalm(nowMs: number, isCalm: boolean): void {
+    const current = this.#calms.findLast(({ toMs }) => toMs === Infinity);
+    if (isCalm && current === undefined) this.#calms.push({ fromMs: nowMs, toMs: Infinity });
+    if (!isCalm && current !== undefined) current.toMs = nowMs;
+  }
+
+  /** Something has happened after which its subscriptions may begin anew. */
+  upset(nowMs: number): void {
+    const wasCalm = this.wasCalm(nowMs, Infinity);
+    this.noteCalm(nowMs, false);
+    this.noteCalm(nowMs, wasCalm);
+  }
+
+  wasCalm(fromMs: number, toMs: number): boolean {
+    return this.#calms.some((calm) => calm.fromMs <= fromMs && calm.toMs >= toMs);
   }
 
   /** All that it has had between two ticks. */

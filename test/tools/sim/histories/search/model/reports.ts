@@ -43,9 +43,13 @@ export function reportsOn(
   return phone.reports.filter((one) => one.tick > from && (one.app ?? app) === app && isOneOf(one, causes));
 }
 
-/** Whether a device has reported one of these causes about a peer, since the message was written. */
-export const isCounted = ({ message }: Duty, phone: Phone, causes: readonly Cause[], about: Phone): boolean =>
-  reportsOn(message, phone, causes).some(({ peer }) => peer === about);
+/** A device's reports of these causes about a peer, since the message was written. */
+export const reportsAbout = (
+  { message }: Duty,
+  phone: Phone,
+  causes: readonly Cause[],
+  about: Phone,
+): readonly Report[] => reportsOn(message, phone, causes).filter(({ peer }) => peer === about);
 
 /** Whether a device has deleted records by an unconfirmed clock after this tick, and had this one by then. */
 export function wasSwept(message: Message, phone: Phone, after: number = message.tick): boolean {

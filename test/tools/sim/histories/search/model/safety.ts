@@ -1,4 +1,6 @@
 /** The promises that hold at every moment: only at its audience, once, and in order.  */
+import { isSigned } from '../tables/core.ts';
+import { mayHaveLine, wasDurable } from './core-reach.ts';
 import { excuseOfLapse, judgeLapse } from './lapses.ts';
 import type { Choice, Ledger, Message } from './ledger.ts';
 import { lists, type Phone, type Report } from './phone.ts';
@@ -12,7 +14,6 @@ export function checkDelivery(
   src: Phone | undefined,
   isAgain: boolean,
 ): void {
-  const { pass, unsigned } = ledger.settings;
   const { by, tick } = message;
   const text = `${reader.name} gets ${message.name} from ${src?.name}`;
   ledger.holds(reader, message);
@@ -20,8 +21,9 @@ export function checkDelivery(
   if (reader.isLost) return;
   if (message.kind !== 'item' && (isAgain || (reader === by && !reader.handled.has(message))))
     judgeLapse(ledger, { promise: 'once', text, phone: reader, message });
-  if (!unsigned && !pass && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))
+  if (isSigned(ledger.settings) && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))
     ledger.broke('audience', `${text}, despite a block`);
+  if (ledger.settings.core && src && reader !== by) ledger.arrivals.push({ reader, message, tick: ledger.tick(), src });
   if (reader.handled.has(message)) return;
   const later = src && overtaker(reader, message, src);
   const isTold = (): boolean => reader.reported(['missed', 'lagged'], tick) > 0;
@@ -38,6 +40,42 @@ export function checkDelivery(
     else ledger.afterStep.push(() => isTold() || ledger.broke('order', lapse.text));
   }
   reader.handled.set(message, src);
+}
+
+/**
+ * A handler of the core's app begins. A block covers the lines that wait, unless another friend has signed them.
+ * @param isIdleRepeat whether this run has repeated the line more often than the disk has had an outage
+ */
+export function checkHandling(
+  ledger: Ledger,
+  reader: Phone,
+  line: Message,
+  src: Phone | undefined,
+  isIdleRepeat: boolean,
+): void {
+  const { blocked, friends } = reader.policy;
+  const text = `${reader.name} handles ${line.name} from ${src?.name}`;
+  if (src === reader) ledger.broke('explains', text);
+  if (isIdleRepeat) judgeLapse(ledger, { promise: 'once', text: `${text} again`, phone: reader, message: line });
+  // A handler's event and the block can be in one write.
+  if (!reader.wasCalm(ledger.port.nowMs() - 1, ledger.port.nowMs())) return;
+  const signer = isSigned(ledger.settings) ? line.by : undefined;
+  const bringers = src ? [src] : knownBringers(ledger, reader, line);
+  const isSpared = signer !== undefined && friends.includes(signer);
+  if (
+    (signer && blocked.includes(signer)) ||
+    (bringers.length > 0 && bringers.every((one) => blocked.includes(one)) && !isSpared)
+  )
+    ledger.broke('audience', `${text}, despite a block`);
+}
+
+/** Those who can have brought a line. None if the node may have forgotten which, as after a restart or their leaving. */
+function knownBringers({ settings, port, phones }: Ledger, reader: Phone, line: Message): readonly Phone[] {
+  const hadAt = line.holders.get(reader) ?? 0;
+  const earlier = [...line.holders].flatMap(([phone, tick]) => (tick < hadAt ? phone : []));
+  const hasRestarted = reader.openedAt > hadAt || reader.reported(['store-failed'], line.tick) > 0;
+  const isKnown = !settings.pass && !hasRestarted && phones.every((phone) => wasDurable(phone, line.tick));
+  return isKnown && earlier.every((phone) => phone.wasCalm(line.atMs, port.nowMs())) ? earlier : [];
 }
 
 /** A line that the same friend has had later, and has brought sooner. */
@@ -63,11 +101,12 @@ function overtaker(reader: Phone, message: Message, src: Phone): Message | undef
 /** Call it after each step, when its changes of trust are known. */
 export function checkArrivals(ledger: Ledger): void {
   for (const check of ledger.afterStep.splice(0)) check();
-  for (const { reader, message, tick } of ledger.arrivals.splice(0)) {
+  for (const { reader, message, tick, src } of ledger.arrivals.splice(0)) {
     const text = `${reader.name} has ${message.name}`;
     if (message.state === 'refused') ledger.broke('refused-stays', text);
-    if (mayHave(ledger, reader, message, tick, tick)) continue;
-    const wasEverListed = mayHave(ledger, reader, message, tick, message.tick);
+    const { core } = ledger.settings;
+    if (core ? mayHaveLine(ledger, reader, message, tick, src) : mayHave(ledger, reader, message, tick, tick)) continue;
+    const wasEverListed = !core && mayHave(ledger, reader, message, tick, message.tick);
     judgeLapse(ledger, { promise: 'audience', text, phone: reader, message, wasEverListed });
   }
 }
@@ -119,7 +158,7 @@ export function checkChoice(ledger: Ledger, choice: Choice, named: Phone): void 
   if (isOn !== (list === 'blocked') || named.isLost) return;
   const wasFriend = (phone: Phone): boolean => by.policies(tick, tick).every(({ friends }) => friends.includes(phone));
   for (const phone of ledger.living.filter((one) => one.person === whom && wasFriend(one)))
-    if (by.policy[list].includes(phone) !== isOn)
+    if (by.policy[list]?.includes(phone) !== isOn)
       ledger.broke('choice-holds', `${by.name} changes ${list} for ${named.name}, and not for ${phone.name}`);
 }
 

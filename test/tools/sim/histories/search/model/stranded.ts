@@ -1,10 +1,12 @@
 /** Holds the event `stranded` to its word: it counts what an author's device gives up, and prints no false alarm. */
 import { isQuietStranded } from '../../../../../../src/base/stranded-event.ts';
+import { SECOND } from '../history.ts';
+import { wasDurable } from './core-reach.ts';
 import type { Duty } from './gaps.ts';
 import type { Ledger, Message } from './ledger.ts';
 import type { Phone, Report } from './phone.ts';
 import { admits, type Way } from './reach.ts';
-import { isCounted } from './reports.ts';
+import { reportsAbout } from './reports.ts';
 
 /** The audit sees no stem, and a device can report only while it has its disk. */
 export const isAudited = ({ ledger, message: { by, tick } }: Duty): boolean =>
@@ -18,7 +20,9 @@ export function lacksCount(duty: Duty, way: Way): boolean {
   if (isStranded(duty, way, message.tick)) return false;
   const hasArrived = [...message.holders.keys()].some(({ person }) => person === friend);
   // It may have left the log before the bar.
-  const wasMissed = duty.ledger.phonesOf(friend).some((phone) => isCounted(duty, phone, ['left-log'], message.by));
+  const wasMissed = duty.ledger
+    .phonesOf(friend)
+    .some((phone) => reportsAbout(duty, phone, ['left-log'], message.by).length > 0);
   return (
     !hasArrived &&
     !wasMissed &&
@@ -29,6 +33,31 @@ export function lacksCount(duty: Duty, way: Way): boolean {
 /** Whether the author's device has counted messages that miss the first friend on the way. */
 export const isStranded = ({ message }: Duty, [, friend]: Way, after: number): boolean =>
   message.by.reports.some(({ name, tick, peer }) => name === 'stranded' && tick > after && peer?.person === friend);
+
+/** In the core, an own line that nobody has is unconfirmed or stranded, whatever kind of reader it has missed. */
+export function checkCounted(ledger: Ledger, author: Phone): void {
+  const { settings, phones, port } = ledger;
+  if (settings.pass || author.screen.status.unconfirmed > 0) return;
+  // Some codes come once in a run. A reader can acknowledge a line, and keep nothing of it.
+  const isCounted = ({ tick }: Message): boolean =>
+    author.reports.some(
+      (one) => one.name === 'stranded' && one.tick > (author.starts.findLast((at) => at < tick) ?? 0),
+    );
+  const mayBeDropped = (line: Message, phone: Phone): boolean =>
+    !wasDurable(phone, line.tick) || phone.unaccepted.has(line) || phone.reported(['bad-rumor'], line.tick) > 0;
+  const lost = ledger.messages.find(
+    (line) =>
+      line.by === author &&
+      line.state === 'saved' &&
+      line.holders.size === 1 &&
+      !line.isLocal &&
+      line.atMs < port.nowMs() - 2 * SECOND &&
+      author.policies(line.tick).every(({ hops }) => hops > 0) &&
+      !phones.some((phone) => mayBeDropped(line, phone)) &&
+      !isCounted(line),
+  );
+  if (lost) ledger.broke('accounted', `Nobody has ${lost.name}, which is neither unconfirmed nor stranded`);
+}
 
 /** The codes that were printed although all their lines have arrived, once for each device. */
 export function falseAlarms(ledger: Ledger): readonly string[] {

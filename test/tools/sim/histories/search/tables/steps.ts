@@ -8,6 +8,7 @@ import type { Lie, Relay } from '../world/relay.ts';
 import { meetStranger } from '../world/stranger.ts';
 import { joinLate } from '../world/topic-actions.ts';
 import * as trust from '../world/trust-actions.ts';
+import type { LABELS, WhosName } from './core.ts';
 import { WITH_OUTBOX } from './settings.ts';
 
 export interface Args {
@@ -22,6 +23,10 @@ export interface Args {
   /** The number of lines that are published without an `await` between them. */
   readonly atOnce?: number;
   readonly hops?: number;
+  readonly pass?: boolean | 'stem';
+  readonly label?: (typeof LABELS)[number];
+  /** Without it, `hear` or `tell` alternates between the mutuals and the family. */
+  readonly whos?: WhosName;
   /** The user meets a stranger, in place of everybody else. */
   readonly stranger?: true;
   readonly days?: number;
@@ -83,8 +88,8 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
   block: { needs: 'call', turn: 1, args: { whom }, run: trust.block },
   part: { needs: 'call', args: { whom }, run: trust.part },
   invite: { needs: 'call', turn: 1, run: trust.invite },
-  tell: { needs: 'call', run: (device) => trust.narrow(device, 'tell') },
-  hear: { needs: 'call', run: (device) => trust.narrow(device, 'hear') },
+  tell: { needs: 'call', run: (device, step) => trust.narrow(device, 'tell', step) },
+  hear: { needs: 'call', run: (device, step) => trust.narrow(device, 'hear', step) },
   setHops: { needs: 'call', args: { hops: [1, 2, 3] }, run: trust.setHops, excludes: ['pass'] },
 
   link: { needs: 'nothing', turn: 2, run: devices.link },

@@ -4,7 +4,7 @@ import { lists } from '../model/phone.ts';
 import { hasAddressedLines, type Data } from './app.ts';
 import type { Device } from './device.ts';
 
-interface Address {
+export interface Address {
   readonly data: Pick<Data, 'to' | 'person'>;
   readonly draft: Pick<Message, 'readers' | 'isForFriends' | 'onlyFor'>;
 }
@@ -30,7 +30,10 @@ export function isRightlyRefused({ world, phone }: Device, { onlyFor, tick }: Me
   if (onlyFor === undefined) return false;
   const isBarred = phone
     .policies(tick)
-    .some((policy) => !lists(policy, policy.tell, onlyFor) || lists(policy, 'blocked', onlyFor));
+    .some(
+      (policy) =>
+        !lists(policy, policy.tell, onlyFor) || lists(policy, 'blocked', onlyFor) || !lists(policy, 'friends', onlyFor),
+    );
   const hasLeft = world.ledger.choices.some(
     ({ by, list, whom, isOn }) => by.person === onlyFor && whom === phone.person && list === 'friends' && !isOn,
   );

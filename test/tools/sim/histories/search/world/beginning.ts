@@ -1,11 +1,12 @@
 /** Makes the friends among whom a history begins, with their posts and backups. */
 import { Disk } from '../../machine/disk.ts';
 import { machine } from '../../machine/machine.ts';
-import { MINUTE, SECOND } from '../history.ts';
+import { MINUTE, SECOND, type Person } from '../history.ts';
+import { LABELS, setupOf } from '../tables/core.ts';
 import { backUp, link } from './device-actions.ts';
 import { Device } from './device.ts';
 import { post } from './message-actions.ts';
-import { befriend, label } from './trust-actions.ts';
+import { befriend, label, part } from './trust-actions.ts';
 import { STAY_MS, type World } from './world.ts';
 
 export async function begin(world: World): Promise<void> {
@@ -23,6 +24,7 @@ export async function begin(world: World): Promise<void> {
     const dan = new Device(world, 'Dan');
     friendships.push([ann, dan], [cat, dan]);
   }
+  if (settings.core) return beginCore(world, friendships);
   async function visit(device: Device, work?: () => Promise<unknown>): Promise<void> {
     await device.open();
     await machine.time.pass(2 * SECOND);
@@ -53,4 +55,25 @@ export async function begin(world: World): Promise<void> {
   if (!settings.longOpen) return;
   await bob.open();
   await machine.time.pass(11 * MINUTE);
+}
+
+/** Each person has their first friend in the family, and their second at work. All have long been online. */
+async function beginCore(world: World, friendships: readonly (readonly [Device, Device])[]): Promise<void> {
+  const { settings, ledger } = world;
+  const strangers = settings.open && settings.graph !== 'square' ? [new Device(world, 'Dan')] : [];
+  for (const device of new Set([...world.devices, ...strangers])) {
+    device.version = setupOf(settings, device.phone.person).version ?? 'whole';
+    await device.open();
+  }
+  for (const [inviter, guest] of friendships) await befriend(inviter, guest);
+  for (const choice of ledger.choices) choice.isSaved = true;
+  for (const device of world.devices) {
+    const { person: by, policy } = device.phone;
+    for (const [at, { person: whom }] of policy.friends.toSorted((a, b) => a.bornAt - b.bornAt).entries())
+      await label(device, { do: 'label', by, whom, label: LABELS[at] ?? 'work' });
+    const [dropper, , whom] = settings.oneWay?.split(' ') ?? [];
+    if (dropper === by) await part(device, { do: 'part', by, whom: whom as Person });
+  }
+  await (settings.asleep ? machine.time.pass(SECOND).then(() => world.stopAll()) : machine.time.pass(MINUTE));
+  ledger.beganAt = ledger.tick();
 }

@@ -2,6 +2,9 @@
 import type { Computer } from './computer.ts';
 import { PlantedException } from './planted-exception.ts';
 
+/** The app's own code throws it. */
+export class AppError extends Error {}
+
 /** The manual announces it, and the call has changed nothing. */
 export function isRefusal(error: unknown): boolean {
   const { code, value, cause } = error as Record<string, unknown>;
@@ -11,7 +14,14 @@ export function isRefusal(error: unknown): boolean {
 /** The search has caused it. */
 export function isInjected({ disk }: Computer, error: unknown): boolean {
   const { cause, code } = error as Record<string, unknown>;
-  return (cause ?? error) instanceof PlantedException || (disk.isFull && code === 'HEARSAY_STORE_FAILED');
+  const hasDiskFailed = (disk.isFull || disk.hasFailedOnce) && code === 'HEARSAY_STORE_FAILED';
+  return (cause ?? error) instanceof PlantedException || hasDiskFailed;
+}
+
+/** In the core, the app's own code or its schema can fail a message, and a config can be refused. */
+export function isOfApp(error: unknown): boolean {
+  const { cause, code } = error as Record<string, unknown>;
+  return (cause ?? error) instanceof AppError || code === 'HEARSAY_BAD_DATA' || code === 'HEARSAY_BAD_CONFIG';
 }
 
 /** The step that has named a person judges it. */

@@ -7,6 +7,7 @@ import { itemOf, type Message } from '../model/ledger.ts';
 import { addressLine, isRightlyRefused } from './addressed-lines.ts';
 import { hasMark, numberOf, textOf, type ItemMark } from './app.ts';
 import { running } from './computer.ts';
+import { startLines } from './core-lines.ts';
 import type { Device } from './device.ts';
 import { isBadAddress, isRefusal, isUnreachable } from './expected-errors.ts';
 import { EchoingPort } from './targets.ts';
@@ -26,6 +27,7 @@ async function write(device: Device, message: Message, call: Promise<unknown>): 
 const isExtra = ({ version }: Device, { extra }: Step): boolean => extra === true && version === 'whole';
 
 export async function say(device: Device, step: Step, at: number): Promise<void> {
+  if (device.world.settings.core) return startLines(device, step, step.atOnce ?? 1)();
   const calls = Array.from({ length: step.atOnce ?? 1 }, () => publishLine(device, step, at));
   // A later call can be refused while an earlier one is awaited.
   for (const [, call] of calls) call.catch(() => undefined);

@@ -3,11 +3,14 @@ import type { Bounds } from '../tables/bounds.ts';
 
 export const PROBES = {
   mutants: [] as readonly string[],
+  /** When any node last printed a line. */
+  printedAtMs: -1,
   reached: new Set<string>(),
   setters: [] as [bound: string, set: (value: number | undefined) => void][],
 };
 
 export function resetBounds(bounds: Bounds): void {
   PROBES.reached.clear();
+  PROBES.printedAtMs = -1;
   for (const [name, set] of PROBES.setters) set(bounds[name as keyof Bounds]);
 }

@@ -2,7 +2,9 @@
 import { machine } from '../../machine/machine.ts';
 import { SECOND, type Step } from '../history.ts';
 import { judgeLapse } from '../model/lapses.ts';
+import type { Report } from '../model/phone.ts';
 import type { Device } from './device.ts';
+import { PROBES } from './probes.ts';
 
 export const PATIENCE_MS = 20 * SECOND;
 
@@ -32,6 +34,15 @@ export async function checkStreams(device: Device): Promise<void> {
   await machine.time.pass(SECOND);
   if (device.hasStaleStream)
     device.world.ledger.broke('streams', `the streams of ${device.name} differ from its lists`);
+}
+
+/** A node prints each kind of loss once, so only the first report of a history is sure to have a line. */
+export function checkPrinted({ world: { ledger }, name }: Device, report: Report): void {
+  if (!/^(store-failed|bad-rumor|operator-dropped|quarantine-full|lagged)$/.test(report.name)) return;
+  if (ledger.phones.some(({ reports }) => reports.some((one) => one !== report && one.name === report.name))) return;
+  setTimeout(() => {
+    if (PROBES.printedAtMs < (report.atMs ?? 0)) ledger.broke('prints', `${name} prints nothing for ${report.name}`);
+  }, SECOND / 10);
 }
 
 export function checkExplanation({ world, app, name, lastLineId }: Device): void {

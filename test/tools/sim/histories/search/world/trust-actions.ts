@@ -5,6 +5,7 @@ import { DAY, type Step } from '../history.ts';
 import type { List } from '../model/phone.ts';
 import { checkChoice } from '../model/safety.ts';
 import { LABEL } from './app.ts';
+import { whosOf } from './core-app.ts';
 import type { Device } from './device.ts';
 import { isRefusal } from './expected-errors.ts';
 import { sayAtOnce } from './message-actions.ts';
@@ -23,7 +24,7 @@ async function toggle(
   const id = others.find((one) => world.phoneOf(one)?.person === whom) ?? others[0];
   const other = id && world.phoneOf(id);
   if (!other) return false;
-  const isOn = !phone.policy[list].includes(other);
+  const isOn = !phone.policy[list]?.includes(other);
   const choice = world.ledger.choose(phone, list, other.person, isOn);
   try {
     await device.call(call(id, isOn));
@@ -41,14 +42,15 @@ async function toggle(
 
 export function label(device: Device, step: Step): Promise<unknown> {
   const { pals } = device.node;
-  return toggle(device, step, 'family', pals.targets(), (id, isOn) => pals[isOn ? 'meet' : 'part'](id, [LABEL]));
+  const list = step.label ?? LABEL;
+  return toggle(device, step, list, pals.targets(), (id, isOn) => pals[isOn ? 'meet' : 'part'](id, [list]));
 }
 
-/** A user can also block a stranger who has signed a reply. */
+/** A user can also block a stranger who has signed a reply, and in the core any neighbour. */
 export function block(device: Device, step: Step): Promise<unknown> {
   const { pals } = device.node;
   const signers = device.replies.flatMap(({ by, isMine }) => (by && !isMine ? by : []));
-  const known = [...pals.blocked(), ...pals.targets(), ...signers];
+  const known = [...pals.blocked(), ...pals.targets(), ...signers, ...(device.core ? device.node.peers : [])];
   return toggle(device, step, 'blocked', known, (id, isOn) => pals[isOn ? 'block' : 'unblock'](id));
 }
 
@@ -91,10 +93,18 @@ export async function befriend(inviter: Device, guest: Device): Promise<void> {
   if (settings.neverMet) await guest.stop();
 }
 
-export function narrow(device: Device, field: 'tell' | 'hear'): Promise<void> {
-  const whos = device.phone.policy[field] === 'family' ? 'mutuals' : { label: LABEL };
-  return device.call(device.app.configure({ [field]: whos }));
+export function narrow(device: Device, field: 'tell' | 'hear', { whos }: Step): Promise<void> {
+  const name = whos ?? (device.phone.policy[field] === 'family' ? 'mutuals' : LABEL);
+  return device.call(device.app.configure({ [field]: whosOf(name) }));
 }
 
-export const setHops = (device: Device, { hops = 1 }: Step): Promise<void> =>
-  device.call(device.app.configure({ hops }));
+/** `pass` changes only in a history that has it. The step does not apply if the app refuses the two values. */
+export async function setHops(device: Device, { hops = 1, pass }: Step): Promise<unknown> {
+  const { core, pass: hasPass } = device.world.settings;
+  try {
+    return await device.call(device.app.configure({ hops, ...(hasPass && pass !== undefined && { pass }) }));
+  } catch (error) {
+    if (core && (error as { code?: string }).code === 'HEARSAY_BAD_CONFIG') return false;
+    throw error;
+  }
+}

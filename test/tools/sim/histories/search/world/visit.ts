@@ -3,6 +3,7 @@ import { machine } from '../../machine/machine.ts';
 import { DAY, type Step } from '../history.ts';
 import { checkCaughtUp } from '../model/duties.ts';
 import { STEPS } from '../tables/steps.ts';
+import { startLines } from './core-lines.ts';
 import type { Device } from './device.ts';
 import { isInjected } from './expected-errors.ts';
 import { plantException, removeException } from './planted-exception.ts';
@@ -25,6 +26,8 @@ export async function take(world: World, step: Step): Promise<void> {
   device.clockErrorMs = 0;
   device.disk.crash = undefined;
   device.disk.isFull = false;
+  for (const { disk } of world.devices) disk.writesToFailure = Infinity;
+  device.noteCalm();
 }
 
 /** Tells whether the step has a manner, which then counts as used. */
@@ -38,8 +41,9 @@ async function visit(device: Device, step: Step): Promise<void> {
   if (uses('clockDays')) await device.stop();
   device.clockErrorMs = (step.clockDays ?? 0) * DAY;
   if (uses('offline')) device.uplink.goOffline();
+  device.noteCalm();
   await (STEPS[step.do].needs === 'node' ? device.start() : device.open());
-  if (!uses('hasty')) await stay(device);
+  if (!uses('hasty')) await stay(device, uses('soonMs') ? step.soonMs : STAY_MS);
   injectFaults(device, step);
   try {
     await act(device, step);
@@ -63,12 +67,13 @@ async function leave(device: Device, step: Step): Promise<void> {
 }
 
 function injectFaults(device: Device, step: Step): void {
-  const { used } = device.world;
+  const { used, devices } = device.world;
+  const uses = mannersOf(device.world, step);
   for (const manner of ['crashBeforeWrite', 'crashAfterWrite'] as const) {
     const writesLeft = step[manner];
     const kill = (): void => {
       used.add(manner);
-      device.kill();
+      device.crashAtWrite();
     };
     if (writesLeft !== undefined) device.disk.crash = { writesLeft, isWritten: manner === 'crashAfterWrite', kill };
   }
@@ -76,12 +81,20 @@ function injectFaults(device: Device, step: Step): void {
   if (step.fullDisk) used.add('fullDisk');
   device.disk.isFull = step.fullDisk === true;
   device.uplink.leftBytes = step.cutAfterBytes ?? Infinity;
+  for (const { disk } of devices) {
+    const manner = disk === device.disk ? 'failWrite' : 'othersFailWrite';
+    if (uses(manner)) disk.writesToFailure = step[manner] ?? Infinity;
+  }
+  device.noteCalm();
 }
 
 async function act(device: Device, step: Step): Promise<void> {
   const { needs, run } = STEPS[step.do];
   const { used } = device.world;
-  if ((await run(device, step, 0)) === false) return;
+  const awaitBurst = mannersOf(device.world, step)('burst') && startLines(device, step, step.burst ?? 0);
+  const result = await run(device, step, 0);
+  if (awaitBurst) await awaitBurst();
+  if (result === false) return;
   used.add(step.do);
   if (needs !== 'write') return;
   for (const manner of ['bytes', 'count', 'extra']) if (manner in step) used.add(manner);

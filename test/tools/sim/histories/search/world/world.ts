@@ -74,8 +74,13 @@ export class World {
 
   /** Everybody is online together, at working relays. */
   async meet(ms: number = 2 * STAY_MS): Promise<void> {
-    const { devices, ledger } = this;
     await this.stopAll();
+    await this.gather(ms);
+  }
+
+  /** Like {@link meet}, but those who are online stay so. */
+  async gather(ms: number): Promise<void> {
+    const { devices, ledger } = this;
     for (const relay of this.relays) await relay.mend();
     for (const device of devices) await device.open();
     await machine.time.pass(ms);
@@ -83,11 +88,12 @@ export class World {
       for (const other of devices.filter(
         ({ phone }) => mustLink(one.phone, phone) && !lackAddresses(ledger, one.phone, phone),
       ))
-        if (!(await this.until(() => one.node.peers.includes(other.id), MINUTE)))
+        if (!(await this.until(() => one.node.peers.includes(other.id) || !other.isOn, MINUTE)))
           ledger.broke('links', `${one.name} and ${other.name} are online, and get no link`);
     for (const device of devices) {
       device.look();
-      device.phone.meetings.push({ tick: ledger.tick(), peers: device.node.peers.map((id) => this.phoneOf(id)) });
+      const peers = device.node.peers.map((id) => this.phoneOf(id));
+      device.phone.meetings.push({ tick: ledger.tick(), atMs: machine.time.nowMs, peers });
     }
   }
 

@@ -1,0 +1,227 @@
+/** Faults of the core, which `--core` or `--sweep` finds. Most are as release 0.10 had them. */
+import type { Mutant } from './mutants.ts';
+
+const NOTHING = 'undefined';
+const RUN = 'wrapper/gossip-run.ts';
+const AGENT_RUMORS = 'runtime/host/rumors/agent-rumors.ts';
+const AUDIENCE = 'wrapper/effects/chosen-audience.ts';
+const REACH = 'wrapper/saved/answer-reach.ts';
+const BACKLOG = 'node/received-backlog.ts';
+
+export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
+  'forwarder-skips-backlog': {
+    fault: "A forwarder leaves others' lines out of the backlog of a friend who was away.",
+    changes: [
+      [
+        'runtime/exchange/rumor-sender.ts',
+        'this.#reachFor(to, number, slot) === 0',
+        'this.#reachFor(to, number, slot) === 0 || (rumors.source[slot] !== 0 && number <= to.openedAt)',
+      ],
+    ],
+  },
+  'any-label-will-do': {
+    fault: 'A friend with any label counts as having every label.',
+    changes: [['pals/trust-of.ts', 'labelsOf(device).includes(label)', 'labelsOf(device).length > 0']],
+  },
+  'seen-before-written': {
+    fault: 'An id stays in the seen-set although its write has failed.',
+    changes: [
+      [
+        'store/commit-batch.ts',
+        'entries.some(({ isDiscreet }) => isDiscreet)',
+        '(this.#port.remembered(bytes), entries.some(({ isDiscreet }) => isDiscreet))',
+      ],
+    ],
+  },
+  'id-without-rumor': {
+    fault: "A `publish` resolves with the record of its id, while the rumor waits for the log's next write.",
+    rows: ['writeMs'],
+    changes: [['runtime/host/hosted-agent.ts', 'this.rumors?.delaysWrite === true', 'false']],
+  },
+  'full-disk-repeats-handler': {
+    fault: 'A full disk runs a handler again each second.',
+    rows: ['fullDisk'],
+    changes: [['runtime/host/state/disk-gate.ts', "this.#state === 'closed'", 'false']],
+  },
+  'held-delivered-early': {
+    fault: 'A proxy marks a held line as delivered when its delivery is only queued.',
+    rows: ['pass'],
+    changes: [
+      [
+        'wrapper/core/rumor-routing-decisions.ts',
+        "config.pass === true && !had && verdict.type === 'valid' && this.#passing.has(id)",
+        'config.pass === true && !had && (this.#passing.delivered(id), true)',
+      ],
+      [RUN, 'route === undefined || this.core.isDelivered(id)', 'false'],
+      [RUN, 'route.hops', 'route?.hops ?? 0'],
+    ],
+  },
+  'refusal-unreported': {
+    fault: 'A schema refuses a line that has waited across a restart or in quarantine, without an event.',
+    rows: ['version=strict'],
+    changes: [
+      ['runtime/host/rumors/exchange-io-adapter.ts', "rumor.report.type === 'event'", 'false'],
+      [RUN, "notice.push({ type: 'report', report: refusal })", NOTHING],
+    ],
+  },
+  'held-up-unreported': {
+    fault: 'A line that an earlier run could not forward for `accept` goes no further, without an event.',
+    rows: ['accept', 'extra'],
+    changes: [['wrapper/rumor/rumor-validator.ts', 'this.#mayHaveHeldUp(delayMs)', 'false']],
+  },
+  'block-takes-forwards': {
+    fault: 'A block drops all waiting lines that the blocked friend has brought, without an event.',
+    rows: ['block'],
+    changes: [
+      [
+        'wrapper/rumor/blocked-since.ts',
+        "by !== undefined && trust.listed?.('targets')?.includes(by) === true ? undefined : [COUNTED.blocked]",
+        '[]',
+      ],
+    ],
+  },
+  'follower-not-told': {
+    fault: 'A connected follower or stranger does not learn what the log has dropped.',
+    rows: ['MAX_RUMORS'],
+    changes: [
+      ['runtime/exchange/loss-ledger.ts', 'this.#peers.isDue(peer, slot)', 'this.#peers.lacks(peer, slot)'],
+      [
+        'runtime/exchange/rumor-sender.ts',
+        'record === null && !isRetracted',
+        'record === null && to.hasBacklog && !isRetracted',
+      ],
+    ],
+  },
+  'first-reader-forgotten': {
+    fault: 'An own line that waits outside all backlogs is not unconfirmed, and not counted after a crash.',
+    changes: [
+      ['runtime/exchange/own-fates.ts', 'mayBeNoted && this.#waitsOutsideBacklogs(number)', 'false'],
+      ['runtime/exchange/unconfirmed-rumors.ts', 'this.#fates.awaitsNewcomer(number)', 'false'],
+    ],
+  },
+  'failed-watch-stays': {
+    fault: 'One exception in `onWatch` cuts a friend off for as long as the link lasts.',
+    rows: ['onWatch=throws'],
+    changes: [['runtime/host/host.ts', 'running.failedWatches.add(subscriber.peer)', NOTHING]],
+  },
+  'online-too-soon': {
+    fault: 'Under `durable: false`, the status lists a friend whom a line would still miss.',
+    rows: ['greets'],
+    changes: [['node/status/friends-status.ts', 'this.#isConnecting(device)', 'false']],
+  },
+  'retry-drops-queue': {
+    fault: 'A caught error takes the lines that wait in an operator, without an event.',
+    rows: ['incoming=retries'],
+    changes: [['wrapper/intercept/pipeline.ts', 'this.#tracer.takeFailure()', 'false']],
+  },
+  'loss-unprinted': {
+    fault: 'A node prints nothing for a failed write, an oversized line, or one that a close cuts off in an operator.',
+    changes: [
+      [
+        'node/problems/problems.ts',
+        'PRINTED.includes(kind)',
+        'PRINTED.includes(kind) && !/store-f|bad-r|operator/.test(problem.name)',
+      ],
+    ],
+  },
+  'unread-unreported': {
+    fault: 'An app of `{}` closes with unread lines, without an event.',
+    rows: ['late'],
+    changes: [
+      [
+        BACKLOG,
+        'this.#reportUnheard(mark, rumors.length + (mark === unread[0]?.mark ? overflow : 0), rumors)',
+        NOTHING,
+      ],
+    ],
+  },
+  'unread-lost-at-crash': {
+    fault: 'A crash takes the lines that wait for the first subscriber of `received$`, without an event.',
+    rows: ['late'],
+    changes: [[BACKLOG, 'saved === undefined', 'true']],
+  },
+  'unread-escapes-block': {
+    fault: 'The lines that wait for the first subscriber of `received$` escape a block.',
+    rows: ['late', 'block'],
+    changes: [[BACKLOG, 'dropIfBlocked(src, by, { trust: this.#port.trust })', NOTHING]],
+  },
+  'stranger-escapes-block': {
+    fault: "A blocked stranger's waiting lines lose their sender, and so escape the block.",
+    rows: ['open', 'block'],
+    changes: [['runtime/exchange/exchange.ts', 'this.#port.isBlocked?.(peer.id) === true', 'false']],
+  },
+  'trust-overtakes-lines': {
+    fault: 'A new label, an unblock or a new friend admits somebody to the lines from before it.',
+    rows: ['burst'],
+    changes: [['pals/pals-agent.ts', "['meet', 'part', 'unfriend', 'unblock', 'redeem']", "['part', 'unfriend']"]],
+  },
+  'part-overtakes-lines': {
+    fault: 'The loss of a label takes somebody from the readers of the lines from before it.',
+    rows: ['burst', 'addressed'],
+    changes: [
+      ['pals/pals-agent.ts', 'readCommand(data)?.type', "readCommand(data)?.type.replace(/part|unfriend/, '')"],
+    ],
+  },
+  'backlog-reaches-back': {
+    fault: "While friends' lines wait for the app, a new pal's backlog has the own lines from before the `meet`.",
+    rows: ['handler=slow'],
+    changes: [
+      [AGENT_RUMORS, '!(traits.answersWatches || offersPast)', 'false'],
+      [AGENT_RUMORS, 'offersPast ? 0 : fates.newest', '0'],
+    ],
+  },
+  'audience-runs-late': {
+    fault: "`audience` runs at a line's turn, and sees what the app has changed since the call.",
+    rows: ['addressed'],
+    changes: [[AUDIENCE, 'choices.get(message)?.result ?? resultOf(message, marks)', 'resultOf(message, marks)']],
+  },
+  'dropped-reader-broadcasts': {
+    fault: 'A line goes to everybody if the schema drops the field that names its reader.',
+    rows: ['addressed', 'schema=forgets'],
+    changes: [[AUDIENCE, 'droppedReaders(mark, rule.audience, checked.value, data, surplus)', NOTHING]],
+  },
+  'rebuilt-line-readdressed': {
+    fault: 'A line that `outgoing` has rebuilt gets the readers of that later moment.',
+    rows: ['addressed', 'outgoing=rebuilds'],
+    changes: [['wrapper/intercept/interception.ts', 'refuseIfReaddressed(effect, twin)', NOTHING]],
+  },
+  'answer-takes-own-label': {
+    fault: "An answer passes a line for its author's family on to the forwarder's family.",
+    rows: ['addressed'],
+    changes: [['wrapper/effects/addressing.ts', '!bowl.saved.has(LABELLED_KEYS.of(message.mark))', 'true']],
+  },
+  'local-line-answered': {
+    fault: '`onWatch` sends a line to which `outgoing` gives no hops.',
+    rows: ['outgoing=local'],
+    changes: [['wrapper/intercept/interception.ts', 'outcome.origin.fields.hops !== 0', 'false']],
+  },
+  'default-adds-hop': {
+    fault: 'A default in the schema gives an answer a new id, and so another hop.',
+    rows: ['byContent', 'schema'],
+    changes: [[REACH, 'offered === id', 'true']],
+  },
+  'narrower-schema-adds-hop': {
+    fault: 'An update that drops a field gives a saved line a new id, and so another hop.',
+    rows: ['byContent', 'version=strict'],
+    changes: [[REACH, 'given !== input.id', 'false']],
+  },
+  'volatile-answer-adds-hop': {
+    fault: 'Under `durable: false`, a restart gives a saved line another hop.',
+    rows: ['byContent'],
+    changes: [[REACH, '!isClaimed || hopsIn(entry) > 0', 'true']],
+  },
+  'unknown-sender-is-self': {
+    fault: "A line whose sender is no longer known has the node's own id as its `src`.",
+    changes: [[RUN, 'isUnknown && shown.address === undefined', 'false']],
+  },
+  'volatile-forgets-held': {
+    fault: 'With `pass` and `durable: false`, an author gets her own line.',
+    rows: ['pass'],
+    changes: [[RUN, 'this.#hadWhileHeld?.delete(id) === true', 'false']],
+  },
+  'delayed-line-unwritten': {
+    fault: 'A line that `incoming` has delayed is lost at a failed write, without its event.',
+    rows: ['incoming'],
+    changes: [['wrapper/intercept/interception.ts', 'this.#perform(unsavedReport(outcome.message))', NOTHING]],
+  },
+};

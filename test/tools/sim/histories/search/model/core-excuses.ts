@@ -1,0 +1,88 @@
+/** The excuses that only the core's apps need, since those filter, refuse, wait and read streams. */
+import { isSigned, setupOf } from '../tables/core.ts';
+import type { Excuse } from './excuses.ts';
+import type { Duty } from './gaps.ts';
+import { reportsOn, unspent } from './reports.ts';
+
+const hasBlockedSigner = ({ ledger, reader, message }: Duty): boolean =>
+  isSigned(ledger.settings) && reader.policies(message.tick).some(({ blocked }) => blocked.includes(message.by));
+
+export const CORE_EXCUSES = {
+  declined: {
+    class: 'choice',
+    isCore: true,
+    manual: 'The message is still forwarded, and the next one goes on.',
+    applies: ({ reader, message }) => reader.declined.has(message),
+  },
+  unaccepted: {
+    class: 'choice',
+    isCore: true,
+    manual: 'The message is not forwarded, and the next one goes on.',
+    applies: ({ message }, { phones }) => phones.some(({ unaccepted }) => unaccepted.has(message)),
+  },
+  'refused-by-schema': {
+    class: 'choice',
+    isCore: true,
+    isTold: true,
+    manual: '`invalid-data`. The message is not forwarded.',
+    // The event is sampled, and the first of each run comes.
+    applies: ({ message }, { phones }) =>
+      phones.some(
+        (phone) => phone !== message.by && phone.reported(['invalid-data'], phone.refused.get(message) ?? Infinity) > 0,
+      ),
+  },
+  'handed-back': {
+    class: 'limit',
+    isCore: true,
+    isTold: true,
+    manual: '`operator-ended` or `operator-dropped`.',
+    applies: ({ reader, message }) =>
+      reportsOn(message, reader, ['operator-dropped']).some(({ lines }) => lines?.includes(message.number)),
+  },
+  unheard: {
+    class: 'limit',
+    isCore: true,
+    isTold: true,
+    manual: '`unheard`, or `lagged` if too many wait for a late listener.',
+    applies: ({ reader, message }) =>
+      reportsOn(message, reader, ['unheard']).some(({ lines }) => lines?.includes(message.number)),
+  },
+  'delayed-at-crash': {
+    class: 'choice',
+    isCore: true,
+    manual: 'At a crash, the message is not promised.',
+    applies: ({ reader, message }) => reader.crashes.some(({ delayed }) => delayed.includes(message)),
+  },
+  'killed-before-emission': {
+    class: 'inherent',
+    isCore: true,
+    manual: 'A crash between that write and the emission loses the message',
+    applies: ({ ledger, reader, message }) =>
+      setupOf(ledger.settings, reader.person).form === 'stream' &&
+      reader.crashes.some(({ tick, isAtWrite }) => isAtWrite && tick > (message.holders.get(reader) ?? Infinity)),
+  },
+  'signer-blocked': {
+    class: 'choice',
+    isCore: true,
+    manual: 'Not promised, if the message is signed',
+    applies: hasBlockedSigner,
+  },
+  'bringer-blocked': {
+    class: 'limit',
+    isCore: true,
+    isTold: true,
+    manual: 'Arrives if it is signed. Otherwise `missed`',
+    applies(duty) {
+      const { ledger, reader, message } = duty;
+      const isSpared =
+        isSigned(ledger.settings) && reader.policies(message.tick).every(({ friends }) => friends.includes(message.by));
+      return (
+        !isSpared &&
+        unspent(
+          duty,
+          reportsOn(message, reader, ['blocked']).filter(({ name }) => name === 'missed'),
+        )
+      );
+    },
+  },
+} satisfies Record<string, Excuse>;

@@ -1,0 +1,143 @@
+/** The columns of the guarantees' table: to whom a line of the core is promised, and who may have it at all. */
+import { MINUTE, SECOND, type Person } from '../history.ts';
+import { delaysOwn, isSlowAgent, setupOf, type Setup } from '../tables/core.ts';
+import type { Ledger, Message } from './ledger.ts';
+import type { Phone, Policy } from './phone.ts';
+import { admits, openWays, type Way } from './reach.ts';
+
+/** A subscription stands this long after a link or a change of trust, since a refused one is repeated after 15 s. */
+const SUBSCRIBED_MS = 20 * SECOND;
+/** A line crosses three links well within this time. */
+const CROSSING_MS = 5 * SECOND;
+/** The slow calls of one run together. */
+const SLOW_RUN_MS = 35 * SECOND;
+const EMBARGO_MS = 2 * MINUTE;
+/** Within the ten minutes, and the 256 messages, that an open network keeps for a stranger. */
+const RECENT = { ms: 9 * MINUTE, count: 256 };
+
+const setupAt = ({ settings }: Ledger, { person }: Phone): Setup => setupOf(settings, person);
+const phonesOn = (ledger: Ledger, way: Way): readonly Phone[] => way.flatMap((person) => ledger.phonesOf(person));
+
+export const wasDurable = (phone: Phone, from: number): boolean => phone.policies(from).every((one) => !one.isVolatile);
+
+/** The manual's agent offers each line again, and under `repeat` only the addressed ones. */
+export const offers = (ledger: Ledger, phone: Phone, { isForFriends }: Message): boolean =>
+  setupAt(ledger, phone).form === 'offering' && (ledger.settings.byContent ?? isForFriends) === true;
+
+/**
+ * A backlog promises a hop at any time. Any other hop is promised only while its two ends are connected, and so needs
+ * all earlier hops to be prompt, too.
+ */
+export function promisedWays(ledger: Ledger, message: Message, reader: Phone): readonly Way[] {
+  const { tick, leftAt = Infinity, isLocal } = message;
+  return (isLocal ? [] : openWays(ledger, message, reader, tick, leftAt, true)).filter((way) => {
+    const phones = phonesOn(ledger, way);
+    const hops = phones.slice(1).map((to, at) => [phones[at] as Phone, to] as const);
+    const unlogged = hops.findLastIndex(([from, to]) => !hasBacklog(message, from, to));
+    const isPrompt = hops.slice(0, unlogged + 1).every(([from, to]) => areConnected(ledger, message, from, to));
+    const isClamped = phones.some((phone, at) => at > 0 && (setupAt(ledger, phone).maxHops ?? 15) < way.length - at);
+    return !isClamped && (isPrompt || (way.length === 2 && isRecent(ledger, message, reader)));
+  });
+}
+
+/** Whether the author's `onWatch` must bring the line, as it does at the last meeting. */
+export function isOffered(ledger: Ledger, message: Message, reader: Phone): boolean {
+  const { by, tick, isLocal } = message;
+  if (!ledger.settings.byContent || ledger.settings.pass || isLocal || !offers(ledger, by, message)) return false;
+  return (
+    !delaysOwn(setupAt(ledger, by)) &&
+    [...by.policies(tick, message.leftAt), by.policy].every(({ hops }) => hops > 0) &&
+    admits(by.policy, 'tell', reader.person, message) &&
+    admits(reader.policy, 'hear', by.person, message) &&
+    by.meetings.at(-1)?.peers.includes(reader) === true
+  );
+}
+
+function hasBacklog(message: Message, from: Phone, to: Phone): boolean {
+  const { by, tick, leftAt } = message;
+  // A dropped friend whom `tell` still admits has become a follower.
+  const isFriend = (policy: Policy): boolean =>
+    policy.friends.includes(to) || !admits(policy, 'tell', to.person, message);
+  // The author's log keeps its lines while an update has set `durable: false`.
+  const logging = from === by ? [...from.policies(tick, leftAt), from.policy] : from.policies(tick);
+  return from.policies(tick).every(isFriend) && logging.every(({ isVolatile }) => !isVolatile) && wasDurable(to, tick);
+}
+
+function areConnected(ledger: Ledger, message: Message, from: Phone, to: Phone): boolean {
+  const setups = [message.by, from, to].map((phone) => setupAt(ledger, phone));
+  const slowMs = setups.some((one) => isSlowAgent(one) || one.handler === 'slow') ? SLOW_RUN_MS : 0;
+  const fromMs = message.atMs - SUBSCRIBED_MS - slowMs;
+  const toMs = message.atMs + CROSSING_MS + slowMs + (ledger.settings.pass ? EMBARGO_MS : 0);
+  const [policy] = to.policies(message.tick, message.tick);
+  // A link between strangers carries rumors only if the overlay has made them neighbours.
+  const tie = policy?.pals?.includes(from) ? 'link' : 'neighbor';
+  const link = to.reports.findLast(({ name, peer, atMs = 0 }) => peer === from && name.startsWith(tie) && atMs <= toMs);
+  return (
+    [from, to].every((phone) => phone.wasCalm(fromMs, toMs)) &&
+    link?.name === `${tie}-up` &&
+    (link.atMs ?? Infinity) <= fromMs &&
+    policy !== undefined &&
+    admits(policy, 'hear', from.person, message)
+  );
+}
+
+function isRecent({ settings, messages }: Ledger, message: Message, reader: Phone): boolean {
+  const { by, tick, atMs, isForFriends } = message;
+  const isOpen = ({ tell, hear, blocked, isVolatile }: Policy): boolean =>
+    tell === 'anybody' && hear === 'anybody' && blocked.length === 0 && !isVolatile;
+  const hasSmallLog = (settings.MAX_RUMORS ?? settings.maxPayloadWindowBytes) !== undefined;
+  if (isForFriends || settings.pass || hasSmallLog || messages.length > RECENT.count) return false;
+  return (
+    [by, reader].every((phone) => phone.policies(tick).every(isOpen)) &&
+    by.meetings.some(
+      (one) => one.tick > tick && (one.atMs ?? Infinity) < atMs + RECENT.ms && one.peers.includes(reader),
+    )
+  );
+}
+
+/**
+ * Whether the line may have come to this reader by now, from `src` if that is known: within its hops, and from its
+ * author only to those whom `tell` admitted at the moment of the call.
+ */
+export function mayHaveLine(ledger: Ledger, reader: Phone, message: Message, tick: number, src?: Phone): boolean {
+  const { by, isLocal, isForFriends, onlyFor = reader.person, holders } = message;
+  if (isLocal || onlyFor !== reader.person || message.readers?.includes(reader.person) === false) return false;
+  // A node without a log leaves no trace of what it forwards.
+  const forwarders = ledger.phones.filter((one) => (holders.get(one) ?? tick) < tick || !wasDurable(one, message.tick));
+  const reaches = (from: Phone, hops: number, isFirst: boolean): boolean =>
+    hops > 0 &&
+    (((src ?? from) === from && maySend(ledger, message, from, reader, isFirst)) ||
+      forwarders.some((next) => {
+        const left = Math.min(hops, ledger.settings.pass ? hops : (setupAt(ledger, next).maxHops ?? hops)) - 1;
+        return maySend(ledger, message, from, next, isFirst) && reaches(next, left, false);
+      }));
+  const limits = by.policies(message.tick, message.leftAt).map(({ hops }) => hops);
+  // A walk uses up no hops.
+  return reaches(by, isForFriends ? 1 : ledger.settings.pass ? ledger.phones.length : Math.max(...limits), true);
+}
+
+function maySend(ledger: Ledger, message: Message, from: Phone, to: Phone, isFirst: boolean): boolean {
+  const { tick, leftAt, isForFamily } = message;
+  const until = isFirst && !ledger.settings.pass && !offers(ledger, from, message) ? leftAt : undefined;
+  const tells = (policy: Policy): boolean =>
+    policy.hops > 0 &&
+    !policy.blocked.includes(to) &&
+    (!isForFamily || policy.family.includes(to)) &&
+    (policy[policy.tell]?.includes(to) === true ||
+      // A follower may subscribe at any moment, and a new friend's backlog begins at the call of `meet` or `redeem`.
+      (policy.tell === 'pals' && from.policies(tick).some(({ pals }) => pals?.includes(to))) ||
+      (/mutuals|friends|pals/.test(policy.tell) && hasAdded(ledger, from, to.person, tick, until)));
+  return (
+    from !== to &&
+    from.policies(tick, until).some(tells) &&
+    to.policies(tick).some((policy) => admits(policy, 'hear', from.person, message))
+  );
+}
+
+function hasAdded({ choices }: Ledger, phone: Phone, person: Person, from: number, to = Infinity): boolean {
+  const own = choices.filter(
+    ({ by, list, whom, tick }) => by === phone && list === 'friends' && whom === person && tick < to,
+  );
+  const isUndone = (at: number): boolean => own.slice(at + 1).some(({ tick, isSaved }) => isSaved && tick < from);
+  return own.some(({ isOn }, at) => isOn && !isUndone(at));
+}

@@ -1,0 +1,132 @@
+/**
+ * Fails every write of a few short stories, as SQLite's tests of I/O errors and crashes do. Each write of each node
+ * gives three histories, which the search's model judges. Nothing is drawn, so no moment is missed.
+ */
+import type { History, Person, Step } from './history.ts';
+import type { Outcome } from './run.ts';
+
+const FAULTS = ['fails', 'killedBefore', 'killedAfter'] as const;
+
+const story = (settings: History['settings'], ...steps: readonly Step[]): History => ({
+  seed: 1,
+  settings: { core: true, noOutbox: true, ...settings },
+  steps,
+});
+const says = (by: Person, more?: Partial<Step>): Step => ({
+  do: 'say',
+  by,
+  atOnce: 2,
+  hasty: true,
+  stays: true,
+  ...more,
+});
+const leaves = (by: Person): Step => ({ do: 'visit', by, hasty: true, briefMs: 1 });
+const returns = (by: Person, more?: Partial<Step>): Step => ({ do: 'visit', by, hasty: true, stays: true, ...more });
+const changes = (by: Person, change: Omit<Step, 'by'>): Step => ({ by, hasty: true, stays: true, ...change });
+
+/** Together they cover the columns of the guarantees' table, and each form at each end. */
+export const STORIES: Readonly<Record<string, History>> = {
+  'a friend and a friend of a friend are online': story({}, says('Ann')),
+  'an author writes while her disk is busy': story(
+    { hops: 1, writeMsOfAnn: 30, tellOfAnn: 'targets', hearOfBob: 'pals' },
+    // The news that Bob has dropped her is the first to need the disk.
+    changes('Bob', { do: 'part', whom: 'Ann', briefMs: 25 }),
+    says('Ann', { briefMs: 5, unawaited: true }),
+    says('Ann', { unawaited: true }),
+  ),
+  'a friend returns to a backlog': story(
+    { hops: 1, formOfAnn: 'handlers', formOfBob: 'handlers', handlerOfBob: 'slow' },
+    leaves('Bob'),
+    says('Ann'),
+    returns('Bob'),
+  ),
+  'a forwarder is online without its reader': story(
+    { formOfAnn: 'emitter', formOfBob: 'stream', formOfCat: 'emitter', lateOfCat: true },
+    leaves('Cat'),
+    { do: 'say', by: 'Ann', atOnce: 2, hasty: true },
+    returns('Cat'),
+  ),
+  'a follower reads equal data once': story(
+    { byContent: true, hops: 1, oneWay: 'Ann drops Bob', tellOfAnn: 'pals', hearOfBob: 'targets' },
+    says('Ann'),
+  ),
+  'a stranger comes after the message': story(
+    { open: true, asleep: true, hops: 1, hearOfBob: 'mutuals', hearOfCat: 'mutuals' },
+    says('Dan'),
+    returns('Ann'),
+  ),
+  "the manual's agent greets a newly admitted friend": story(
+    {
+      byContent: true,
+      formOfAnn: 'offering',
+      formOfBob: 'offering',
+      schemaOfBob: 'defaults',
+      hops: 1,
+      tellOfAnn: 'work',
+    },
+    says('Ann'),
+    changes('Ann', { do: 'tell', whos: 'mutuals' }),
+  ),
+  'addressed lines go ahead of a new label': story(
+    { addressed: 'lines', formOfBob: 'handlers' },
+    changes('Bob', { do: 'label', whom: 'Cat', label: 'family', burst: 3 }),
+  ),
+  'a narrower `tell` ends a backlog': story(
+    { hops: 1 },
+    leaves('Cat'),
+    changes('Bob', { do: 'tell', whos: 'family', burst: 2 }),
+  ),
+  'a block meets waiting lines': story(
+    { handlerOfCat: 'slow', formOfCat: 'handlers' },
+    says('Ann', { briefMs: 300 }),
+    changes('Cat', { do: 'block', whom: 'Bob' }),
+  ),
+  "a block meets a stranger's waiting lines": story(
+    {
+      open: true,
+      unsigned: true,
+      hops: 1,
+      hearOfBob: 'mutuals',
+      hearOfCat: 'mutuals',
+      formOfAnn: 'handlers',
+      handlerOfAnn: 'slow',
+    },
+    says('Dan', { briefMs: 300 }),
+    changes('Ann', { do: 'block', whom: 'Dan' }),
+  ),
+  'a proxy passes a line on': story(
+    { pass: 'coin', passOfAnn: 'stem', handlerOfBob: 'slow' },
+    says('Ann', { atOnce: 1 }),
+    returns('Bob'),
+  ),
+  'an update reads a quarantined line': story(
+    { versionOfBob: 'without', acceptOfBob: 'all', handlerOfBob: 'slow' },
+    says('Ann', { atOnce: 1, briefMs: 300 }),
+    says('Ann', { extra: true }),
+    { do: 'update', by: 'Bob', version: 'strict' },
+    returns('Bob'),
+  ),
+  'operators delay at both ends': story(
+    { hops: 1, outgoingOfAnn: 'delays', incomingOfBob: 'delays', versionOfBob: 'strict' },
+    says('Ann'),
+  ),
+  'a late subscriber reads a backlog': story(
+    { hops: 1, formOfBob: 'stream', lateOfBob: true, durableOfCat: false },
+    leaves('Bob'),
+    says('Ann'),
+    returns('Bob'),
+    says('Cat'),
+  ),
+};
+
+/** @param writes those of each person in the story without a fault */
+export function faultsOf(history: History, writes: Outcome['writes']): readonly History[] {
+  return Object.entries(writes).flatMap(([person, count]) =>
+    Array.from({ length: count }).flatMap((_, at) =>
+      FAULTS.map((fault) => ({
+        ...history,
+        settings: { ...history.settings, fault, faultAt: person as Person, faultWrite: at + 1 },
+      })),
+    ),
+  );
+}
