@@ -4,7 +4,7 @@
  */
 import type { Observable, Subscriber } from 'rxjs';
 import { Buffer } from '#platform';
-import type { AgentEvent, Mark, Rumor, Trust } from '../base/agent.ts';
+import type { Agent, AgentEvent, Mark, Report, Rumor, Trust } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
 import { laggedEvent, missedEvent } from '../base/loss-events.ts';
 import { BoundedCounters, shouldReport } from '../base/util/bounded-counters.ts';
@@ -26,19 +26,22 @@ export function liveOf<Stream extends Observable<unknown>>(received$: Stream): S
   return (liveStreams.get(received$) as Stream | undefined) ?? received$;
 }
 
-interface BacklogPort {
-  readonly app: string;
+type MetaStore = Pick<Store, 'readMeta' | 'writeMeta'>;
+
+interface NodeParts {
   readonly limits: UnreadLimits;
   readonly clock: Clock;
-  /** `undefined` in a group, which knows no blocks. */
-  readonly trust: Trust | undefined;
-  /** `undefined` for an app that leaves nothing on disk, and in a group. */
-  readonly store: Pick<Store, 'readMeta' | 'writeMeta'> | undefined;
-  report(event: AgentEvent): void;
+  readonly trust: Trust;
+  readonly store: MetaStore;
 }
 
 export class ReceivedBacklog {
-  readonly #port: BacklogPort;
+  readonly #clock: Clock;
+  readonly #report: (event: AgentEvent) => void;
+  /** `undefined` in a group, which knows no blocks. */
+  readonly #trust: Trust | undefined;
+  /** `undefined` for an app that leaves nothing on disk, and in a group. */
+  readonly #store: MetaStore | undefined;
   /** The key of {@link #atRisk} on disk. The messages are only in RAM, so a crash leaves just their number. */
   readonly #key: string;
   #atRisk = 0;
@@ -48,22 +51,30 @@ export class ReceivedBacklog {
   /** The app's subscribers, without those of {@link liveOf}. */
   #readers = 0;
 
-  constructor(port: BacklogPort) {
-    this.#port = port;
-    this.#key = `~unread ${port.app}`;
-    this.#queue = new UnreadQueue(port.limits, ({ data }) => sizeOf(data));
+  constructor(
+    app: { readonly name: string; report(report: Report): void },
+    { onRumor, keepsRumors = true }: Agent,
+    { limits, clock, trust, store }: NodeParts,
+  ) {
+    // In a group, the agent has no `onRumor`.
+    this.#trust = onRumor && trust;
+    this.#store = onRumor && keepsRumors ? store : undefined;
+    this.#clock = clock;
+    this.#report = (event) => app.report({ type: 'event', event });
+    this.#key = `~unread ${app.name}`;
+    this.#queue = new UnreadQueue(limits, ({ data }) => sizeOf(data));
   }
 
   /** Reports the messages that a crash has taken from the last run. Call it as the agent starts. */
   async reportCrash(): Promise<void> {
-    const saved = await this.#port.store?.readMeta(this.#key);
+    const saved = await this.#store?.readMeta(this.#key);
     if (saved === undefined) return;
-    this.#port.report(laggedEvent('crash-before-listener', { count: Number(Buffer.from(saved).toString()) }));
+    this.#report(laggedEvent('crash-before-listener', { count: Number(Buffer.from(saved).toString()) }));
     this.#save();
   }
 
   started(): void {
-    this.#untilMs = this.#port.clock.now() + BACKLOG_MS;
+    this.#untilMs = this.#clock.now() + BACKLOG_MS;
   }
 
   /** Reports are sampled once the backlog has ended, since a node may only forward. */
@@ -92,10 +103,10 @@ export class ReceivedBacklog {
       if (counted === undefined) subscriber.next(rumor);
       else uncertain += counted.length;
     }
-    if (uncertain > 0) this.#port.report(missedEvent('blocked', { count: uncertain }));
+    if (uncertain > 0) this.#report(missedEvent('blocked', { count: uncertain }));
     if (queue.length > 0) this.#queue = queue;
     const count = queue.takeLost();
-    if (count > 0) this.#port.report(laggedEvent('no-subscriber', { count }));
+    if (count > 0) this.#report(laggedEvent('no-subscriber', { count }));
     this.#setAtRisk(queue.length > 0 ? Math.max(0, this.#atRisk - taken - count) : 0);
   }
 
@@ -118,21 +129,21 @@ export class ReceivedBacklog {
   }
 
   #save(): void {
-    this.#port.store?.writeMeta(this.#key, Buffer.from(this.#atRisk > 0 ? `${this.#atRisk}` : ''));
+    this.#store?.writeMeta(this.#key, Buffer.from(this.#atRisk > 0 ? `${this.#atRisk}` : ''));
   }
 
   #dropIfBlocked({ src, by }: Rumor): ReturnType<typeof dropIfBlocked> {
-    return dropIfBlocked(src, by, { trust: this.#port.trust });
+    return dropIfBlocked(src, by, { trust: this.#trust });
   }
 
   #openQueue(): UnreadQueue<Rumor> | undefined {
-    if (this.#queue !== undefined && this.#port.clock.now() > this.#untilMs) this.end();
+    if (this.#queue !== undefined && this.#clock.now() > this.#untilMs) this.end();
     return this.#queue;
   }
 
   #reportUnheard(mark: Mark, count: number, value: readonly Rumor[]): void {
     const reason = `\`${mark}\` arrived while nothing read \`received$\`. Subscribe right after \`node.run\`.`;
-    this.#port.report({ name: 'unheard', method: mark, reason, count, value });
+    this.#report({ name: 'unheard', method: mark, reason, count, value });
   }
 }
 
