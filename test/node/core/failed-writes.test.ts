@@ -1,7 +1,8 @@
 /** No record in RAM says "seen" or "delivered" before the disk does. */
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { concatMap } from 'rxjs';
 import { save, wait, type Bowl, type Message } from '../../../src/index.ts';
+import { TurnScheduler } from '../../../src/runtime/host/turn-scheduler.ts';
 import { turn } from '../../support/until.ts';
 import { circleOf, lines, printed, type Disk, type Person, type Program, type Scene } from './circle.ts';
 
@@ -116,6 +117,26 @@ describe('a publication whose write has failed', () => {
     expect(await circle.until(atAnn.gossip(Uint8Array.of(7)))).toMatchObject({ accepted: true });
     expect((await circle.until(first)).value).toEqual(Uint8Array.of(7));
   });
+});
+
+test('an app takes no turns while its changes wait for a write', async () => {
+  const { circle, ann, bob }: Scene = await circleOf('ann-bob', { bob: { handle: () => circle.nap(5_000) } });
+  await ann.say('slow');
+  await circle.pass(2_000);
+  const write = holdNextWrite(bob.disk);
+  const first = bob.app.publish('line', 'first');
+  await write.begun;
+  const second = bob.app.publish('line', 'second');
+  circle.clock.advance(5_000);
+  await turns();
+  const schedule = jest.spyOn(TurnScheduler.prototype, 'schedule');
+  await turns();
+  const taken = schedule.mock.calls.length;
+  schedule.mockRestore();
+  write.end();
+  await circle.until(Promise.all([first, second]));
+  await circle.pass(2_000);
+  expect([taken, bob.heard, ann.heard]).toEqual([0, ['slow'], ['first', 'second']]);
 });
 
 describe('a publication that has resolved survives a kill before the next write', () => {
