@@ -2,7 +2,7 @@
  * What `withGossip` and the pals agent tell the host about an agent. No member is optional, so a new trait does not
  * compile until each kind of agent has a value for it. wrapper-host.ts has the other direction.
  */
-import type { Agent, Bowl, Mark, MarkedData, WrappedObject } from './agent.ts';
+import type { Agent, Bowl, Effect, Mark, MarkedData, WrappedObject } from './agent.ts';
 
 export interface Traits {
   /** Loads the code that the agent needs on demand. The host awaits it before the first event. */
@@ -35,6 +35,8 @@ export interface Traits {
   readonly isHandlerless: boolean;
   /** Sees each poke of the app's handle during the call, before it waits in the queue. Never throws. */
   readonly noteCall: (command: MarkedData) => void;
+  /** Ends a run's operators. @returns the reports of the messages that the close leaves undelivered or unsent */
+  readonly giveUp: (run: object) => readonly Effect[];
   /** Whether a poke may change who reads the apps' messages. Their earlier calls are then handled first. */
   readonly changesReaders: (command: MarkedData) => boolean;
 }
@@ -60,6 +62,7 @@ export const PLAIN_TRAITS: Traits = {
   answersWatches: false,
   isHandlerless: false,
   noteCall: () => undefined,
+  giveUp: () => [],
   changesReaders: () => false,
 };
 

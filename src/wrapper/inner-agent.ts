@@ -14,12 +14,15 @@ export type Fact = Extract<Sign, { type: 'fact' }> & { readonly [LET_THROUGH]?: 
 export const ON_PUBLISH: unique symbol = Symbol('onPublish');
 export const ON_MESSAGE: unique symbol = Symbol('onMessage');
 export const ON_COMMAND: unique symbol = Symbol('onCommand');
+export const ON_GIVE_UP: unique symbol = Symbol('onGiveUp');
 
 export interface InnerAgent extends Agent {
   /** Gives the effects of `app.publish`, in place of the message itself. */
   readonly [ON_PUBLISH]?: (message: Effect, bowl: Bowl) => readonly Effect[];
   /** Sees each command for items that comes from the app's handle. */
   readonly [ON_COMMAND]?: (command: unknown, bowl: Bowl) => void;
+  /** See `Traits.giveUp`. */
+  [ON_GIVE_UP]?(run: object): readonly Effect[];
   /** Takes a rumor in place of `onAgent`, and reports to `received$` what the agent gets of it. */
   readonly [ON_MESSAGE]?: (fact: Fact, hops: number, bowl: Bowl) => Effects;
 }

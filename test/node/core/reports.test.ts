@@ -102,6 +102,17 @@ describe('an app of `{}` that is killed before it has read `received$`', () => {
   });
 });
 
+test('a close hands back the delayed messages that wait behind a slow agent', async () => {
+  const incoming = concatMap((message: Message) => Promise.resolve(message));
+  const slow = { incoming, handle: () => circle.nap(20_000) };
+  const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'agent' }, bob: slow });
+  await ann.say(lines(3));
+  await circle.pass(25_000);
+  await bob.close();
+  const handedBack = bob.named('operator-dropped').flatMap(({ value }) => (value as Message[]).map(({ data }) => data));
+  expect([bob.heard, handedBack]).toEqual([lines(1), lines(3).slice(1)]);
+});
+
 describe('an operator that catches an error', () => {
   async function caughtBy(catching: (check: Operator) => Operator) {
     const check: Operator = concatMap(async (message: Message) => {
