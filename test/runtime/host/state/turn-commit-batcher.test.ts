@@ -41,7 +41,7 @@ function slow(
       log.push(
         `${event.handler === 'onPoke' ? String(event.command.data) : event.handler} ${error?.message ?? 'done'}`,
       ),
-    ({ what, count }) => log.push(`${what} ${count}`),
+    (report) => log.push(report.type === 'counted' ? `${report.what} ${report.count}` : report.type),
   );
   return {
     commits,
