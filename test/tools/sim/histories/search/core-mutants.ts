@@ -143,7 +143,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'unread-escapes-block': {
     fault: 'The lines that wait for the first subscriber of `received$` escape a block.',
     rows: ['late', 'block'],
-    changes: [[BACKLOG, 'dropIfBlocked(src, by, { trust: this.#port.trust })', NOTHING]],
+    changes: [[BACKLOG, 'dropIfBlocked(src, by, { trust: this.#trust })', NOTHING]],
   },
   'stranger-escapes-block': {
     fault: "A blocked stranger's waiting lines lose their sender, and so escape the block.",
@@ -164,7 +164,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'backlog-reaches-back': {
     fault: "While friends' lines wait for the app, a new pal's backlog has the own lines from before the `meet`.",
-    rows: ['handler=slow'],
+    rows: ['handler=slow', 'part'],
     changes: [
       [AGENT_RUMORS, '!(traits.answersWatches || offersPast)', 'false'],
       [AGENT_RUMORS, 'offersPast ? 0 : fates.newest', '0'],
@@ -208,7 +208,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'volatile-answer-adds-hop': {
     fault: 'Under `durable: false`, a restart gives a saved line another hop.',
     rows: ['byContent'],
-    changes: [[REACH, '!isClaimed || hopsIn(entry) > 0', 'true']],
+    changes: [[REACH, '!isKnown && !isClaimed', 'true']],
   },
   'unknown-sender-is-self': {
     fault: "A line whose sender is no longer known has the node's own id as its `src`.",

@@ -1,6 +1,6 @@
 /** `--core` draws all of the core. */
 import { expect, test } from '@jest/globals';
-import ts from 'typescript';
+import type ts from 'typescript';
 import { declaration, stringsIn } from '../../../../support/sources.ts';
 import { drawCore } from './draw-core.ts';
 import { parsed, printed } from './history.ts';

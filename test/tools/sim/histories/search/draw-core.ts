@@ -74,7 +74,7 @@ export function drawCore(seed: number): History {
     const reader = pick(PEOPLE.slice(0, settings['open'] ? 4 : 3));
     const writer = pick(PEOPLE.slice(0, 3).filter((person) => person !== reader));
     for (const [name, value] of Object.entries(pick(scene.traits))) settings[`${name}Of${reader}`] = value;
-    const say = { do: 'say', by: writer, count: 6, stays: true, ...(chance(30) && { extra: true }) } as const;
+    const say = { do: 'say', by: writer, count: 6, stays: true, ...(chance(30) && { extra: true as const }) } as const;
     const act = { by: reader, ...pick(REACTIONS), ...(chance(70) && { whom: chance(50) ? writer : 'Bob' }) } as const;
     const outlines = scene.steps(say, act, pick([300, 1_500, 2_500]));
     steps.splice(random.below(steps.length + 1), 0, ...outlines.map((one) => ({ ...argsOf(one.do), ...one })));

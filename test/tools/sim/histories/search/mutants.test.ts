@@ -1,6 +1,7 @@
 /** Puts in one fault at a time. Most histories are what the search made of a seed that found it. */
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { CORE_FINDINGS } from './core-findings.ts';
 import type { History } from './history.ts';
 import type { PromiseName } from './model/ledger.ts';
 import { mutantChanges } from './mutants.ts';
@@ -395,10 +396,15 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(Object.entries(SHRUNK))('the search notices the fault %s', async (name, { promise, ...history }) => {
-  const found: unknown[] = [];
-  while (!found.includes(promise) && found.length < WORLDS)
-    found.push((await pool.run({ ...history, seed: history.seed + found.length, mutants: [name] })).violation?.promise);
-  expect(found).toContain(promise);
-  expect((await pool.run({ ...history, seed: history.seed + found.length - 1 })).violation).toBeUndefined();
-});
+test.each(Object.entries<Found>({ ...SHRUNK, ...CORE_FINDINGS }))(
+  'the search notices the fault %s',
+  async (name, { promise, ...history }) => {
+    const found: unknown[] = [];
+    while (!found.includes(promise) && found.length < WORLDS)
+      found.push(
+        (await pool.run({ ...history, seed: history.seed + found.length, mutants: [name] })).violation?.promise,
+      );
+    expect(found).toContain(promise);
+    expect((await pool.run({ ...history, seed: history.seed + found.length - 1 })).violation).toBeUndefined();
+  },
+);

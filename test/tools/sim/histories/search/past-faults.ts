@@ -10,6 +10,23 @@ const NOTE_FOR_LABEL: readonly Step[] = [
 ];
 
 export const PAST_FAULTS: Readonly<Record<string, History>> = {
+  'under `durable: false`, an author still offers her line after a copy without hops has come back': {
+    seed: 10488,
+    settings: {
+      core: true,
+      noOutbox: true,
+      graph: 'triangle',
+      byContent: true,
+      formOfAnn: 'offering',
+      formOfBob: 'offering',
+      durableOfBob: false,
+    },
+    steps: [
+      { do: 'block', by: 'Cat', whom: 'Ann' },
+      { do: 'say', by: 'Bob' },
+      { do: 'visit', by: 'Bob' },
+    ],
+  },
   'an absent friend who gains a label gets its items': {
     seed: 1,
     settings: { apart: true },

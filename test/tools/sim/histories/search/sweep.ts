@@ -50,6 +50,10 @@ export const STORIES: Readonly<Record<string, History>> = {
     { byContent: true, hops: 1, oneWay: 'Ann drops Bob', tellOfAnn: 'pals', hearOfBob: 'targets' },
     says('Ann'),
   ),
+  "a burst overflows the log of a follower's author": story(
+    { hops: 1, oneWay: 'Ann drops Bob', MAX_RUMORS: 64 },
+    says('Ann', { atOnce: 70 }),
+  ),
   'a stranger comes after the message': story(
     { open: true, asleep: true, hops: 1, hearOfBob: 'mutuals', hearOfCat: 'mutuals' },
     says('Dan'),
@@ -67,6 +71,18 @@ export const STORIES: Readonly<Record<string, History>> = {
     says('Ann'),
     changes('Ann', { do: 'tell', whos: 'mutuals' }),
   ),
+  "an update narrows the schema of the manual's agent": story(
+    { byContent: true, formOfBob: 'offering', hops: 1 },
+    says('Ann', { atOnce: 1 }),
+    { do: 'update', by: 'Bob', version: 'strict' },
+    returns('Bob'),
+  ),
+  "the manual's agent offers addressed lines, and keeps one local": story(
+    { addressed: 'lines', formOfAnn: 'offering', outgoingOfAnn: 'local' },
+    says('Ann'),
+    leaves('Bob'),
+    returns('Bob'),
+  ),
   'addressed lines go ahead of a new label': story(
     { addressed: 'lines', formOfBob: 'handlers' },
     changes('Bob', { do: 'label', whom: 'Cat', label: 'family', burst: 3 }),
@@ -75,6 +91,12 @@ export const STORIES: Readonly<Record<string, History>> = {
     { hops: 1 },
     leaves('Cat'),
     changes('Bob', { do: 'tell', whos: 'family', burst: 2 }),
+  ),
+  'a friend is added while lines wait for the app': story(
+    { hops: 1, oneWay: 'Bob drops Cat', tellOfBob: 'targets', handlerOfBob: 'slow' },
+    says('Ann', { atOnce: 4, briefMs: 300 }),
+    says('Bob', { briefMs: 1 }),
+    changes('Bob', { do: 'part', whom: 'Cat' }),
   ),
   'a block meets waiting lines': story(
     { handlerOfCat: 'slow', formOfCat: 'handlers' },

@@ -2,6 +2,7 @@
 import { isSigned, setupOf } from '../tables/core.ts';
 import type { Excuse } from './excuses.ts';
 import type { Duty } from './gaps.ts';
+import type { Report } from './phone.ts';
 import { reportsOn, unspent } from './reports.ts';
 
 const hasBlockedSigner = ({ ledger, reader, message }: Duty): boolean =>
@@ -44,8 +45,13 @@ export const CORE_EXCUSES = {
     isCore: true,
     isTold: true,
     manual: '`unheard`, or `lagged` if too many wait for a late listener.',
-    applies: ({ reader, message }) =>
-      reportsOn(message, reader, ['unheard']).some(({ lines }) => lines?.includes(message.number)),
+    applies({ reader, message, counted }) {
+      const reports = reportsOn(message, reader, ['unheard']);
+      // Once nothing is held, the event comes at the 1st, 2nd, 4th and so on, and stands for those up to the next.
+      const isSample = (one: Report): boolean =>
+        one.lines?.length === 1 && new Set(counted.get(one)).add(message).size < one.count;
+      return reports.some(({ lines }) => lines?.includes(message.number)) || reports.find(isSample);
+    },
   },
   'delayed-at-crash': {
     class: 'choice',

@@ -129,7 +129,10 @@ function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
     ]),
     ...[reader, ...holders].flatMap((phone) => reportsOn(message, phone, ['lagged', 'poison'])),
     ...reportsOn(message, message.by, ['operator-dropped']),
-    ...reportsOn(message, message.by, ['stranded']).filter(({ code }) => code === 'evicted'),
+    // In the core, each reader to whom a line was promised must be told, too.
+    ...reportsOn(message, message.by, ['stranded']).filter(
+      ({ code }) => code === 'evicted' && !duty.ledger.settings.core,
+    ),
   ];
 }
 

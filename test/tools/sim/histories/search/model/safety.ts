@@ -69,7 +69,7 @@ export function checkHandling(
     ledger.broke('audience', `${text}, despite a block`);
 }
 
-/** Those who can have brought a line. None if the node may have forgotten which, as after a restart or their leaving. */
+/** Those who can have brought a line. None if the node may have forgotten which, as after a restart. */
 function knownBringers({ settings, port, phones }: Ledger, reader: Phone, line: Message): readonly Phone[] {
   const hadAt = line.holders.get(reader) ?? 0;
   const earlier = [...line.holders].flatMap(([phone, tick]) => (tick < hadAt ? phone : []));

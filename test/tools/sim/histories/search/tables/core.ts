@@ -25,6 +25,8 @@ export const CORE_SETTINGS = {
   pass: { percent: 18, values: ['coin', 'coin', 'stem'] },
   /** The marks lack `repeat`, as those of the manual's agent do. No target can then take part. */
   byContent: { percent: 30, values: ON },
+  /** The computers are so slow that a burst takes several turns of the event loop. */
+  eventsPerTurn: { percent: 50, values: [2, 4] },
   unsigned: { percent: 35, values: ON },
   addressed: { percent: 55, values: ['lines'], excludes: ['pass', 'byContent'] },
 } as const satisfies Record<string, Choice>;
@@ -164,7 +166,9 @@ export type CoreManners = Drawn<typeof NEW_MANNERS>;
 
 export type Traits = Drawn<typeof TRAITS>;
 
-export type CoreSettings = Drawn<Pick<typeof CORE_SETTINGS, 'open' | 'oneWay' | 'asleep' | 'byContent'>> & {
+export type CoreSettings = Drawn<
+  Pick<typeof CORE_SETTINGS, 'open' | 'oneWay' | 'asleep' | 'byContent' | 'eventsPerTurn'>
+> & {
   readonly [Name in keyof Traits as `${Name}Of${Person}`]?: Traits[Name];
 } & {
   readonly core?: true;

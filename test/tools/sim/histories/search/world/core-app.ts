@@ -152,8 +152,10 @@ export class CoreApp {
       onAgent: (wire, sign, { saved, src }) => {
         const heard = marks.heard(wire, sign);
         if (heard === undefined || heard.mark === 'gossip-unknown') return undefined;
-        const handling = this.#handle(heard.data, src, saved.has(`${numberOf(heard.data.text)}`));
-        return handling ? handling.then(() => keep(heard.mark, heard.data)) : keep(heard.mark, heard.data);
+        const isSaved = saved.has(`${numberOf(heard.data.text)}`);
+        // A copy that another schema has changed must not replace the line.
+        const effect = isSaved ? undefined : keep(heard.mark, heard.data);
+        return this.#handle(heard.data, src, isSaved)?.then(() => effect) ?? effect;
       },
       ...((form === 'offering' || onWatch) && { onWatch: (_, bowl) => this.#watch(bowl.src, answers(bowl)) }),
     };
@@ -187,6 +189,7 @@ export class CoreApp {
     const message = this.#messageOf(line);
     const repeats = this.#calls.get(message) ?? 0;
     this.#calls.set(message, repeats + 1);
+    if (core === this && phone.policy.blocked.length > 0) this.#device.glance();
     if (core === this) checkHandling(world.ledger, phone, message, world.phoneOf(src), repeats > disk.outages);
     const isAgain = isSaved ?? (received.has(message.number) && phone.handled.has(message));
     return () => this.#listener.heard(message.number, src, isAgain);

@@ -52,6 +52,7 @@ export function greet(device: Device, online: readonly { readonly id: PeerId }[]
     const onlyFor = world.phoneOf(id)?.person;
     if (onlyFor === undefined || greeted.has(id) || !world.settings.addressed) continue;
     greeted.add(id);
+    device.glance();
     const draft = { readers: [onlyFor], isForFriends: true, onlyFor };
     const { message, result } = startLine(device, {}, { data: { person: id }, draft }, false);
     const isPrompt = message.leftAt !== undefined;

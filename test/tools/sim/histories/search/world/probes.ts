@@ -4,13 +4,13 @@ import type { Bounds } from '../tables/bounds.ts';
 export const PROBES = {
   mutants: [] as readonly string[],
   /** When any node last printed a line. */
-  printedAtMs: -1,
+  printedAtMs: -Infinity,
   reached: new Set<string>(),
   setters: [] as [bound: string, set: (value: number | undefined) => void][],
 };
 
 export function resetBounds(bounds: Bounds): void {
   PROBES.reached.clear();
-  PROBES.printedAtMs = -1;
+  PROBES.printedAtMs = -Infinity;
   for (const [name, set] of PROBES.setters) set(bounds[name as keyof Bounds]);
 }

@@ -39,9 +39,13 @@ export async function checkStreams(device: Device): Promise<void> {
 /** A node prints each kind of loss once, so only the first report of a history is sure to have a line. */
 export function checkPrinted({ world: { ledger }, name }: Device, report: Report): void {
   if (!/^(store-failed|bad-rumor|operator-dropped|quarantine-full|lagged)$/.test(report.name)) return;
+  // `failed` has the exception of `accept`.
+  if (report.reason === 'failed') return;
   if (ledger.phones.some(({ reports }) => reports.some((one) => one !== report && one.name === report.name))) return;
   setTimeout(() => {
-    if (PROBES.printedAtMs < (report.atMs ?? 0)) ledger.broke('prints', `${name} prints nothing for ${report.name}`);
+    // The app gets the events of a start only once that has ended.
+    if (PROBES.printedAtMs < (report.atMs ?? 0) - SECOND)
+      ledger.broke('prints', `${name} prints nothing for ${report.name}`);
   }, SECOND / 10);
 }
 

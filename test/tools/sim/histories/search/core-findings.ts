@@ -1,0 +1,141 @@
+/** For each mutant of the core, a short history that breaks a promise only with it. */
+import type { History, Person, Step } from './history.ts';
+import type { PromiseName } from './model/ledger.ts';
+
+const found = (promise: PromiseName, settings: History['settings'], ...steps: readonly Step[]) => ({
+  promise,
+  seed: 1,
+  settings: { core: true as const, noOutbox: true as const, ...settings },
+  steps,
+});
+const at = (by: Person, action: Step['do'], more?: Partial<Step>): Step => ({
+  do: action,
+  by,
+  hasty: true,
+  stays: true,
+  ...more,
+});
+const leaves = (by: Person): Step => ({ do: 'visit', by, hasty: true, briefMs: 1 });
+
+const BURST = at('Ann', 'say', { atOnce: 4, briefMs: 300 });
+const ARCHIVE = { byContent: true, hops: 1, formOfBob: 'offering' } as const;
+const LATE_STREAM = { formOfBob: 'stream', lateOfBob: true } as const;
+const WITH_BACKLOG = [leaves('Bob'), at('Ann', 'say')] as const;
+const SOON = { do: 'visit', by: 'Bob', soonMs: 1_500, briefMs: 1 } as const;
+const OUTDATED = { versionOfBob: 'without', acceptOfBob: 'all', handlerOfBob: 'slow' } as const;
+const EXTRA = at('Ann', 'say', { extra: true, atOnce: 2, briefMs: 300 });
+const killsBob = (faultWrite: number) => ({ fault: 'killedAfter', faultAt: 'Bob', faultWrite }) as const;
+
+export const CORE_FINDINGS = {
+  'forwarder-skips-backlog': found('arrives', {}, leaves('Cat'), at('Ann', 'say')),
+  'any-label-will-do': found('audience', { tellOfBob: 'family' }),
+  'seen-before-written': found('arrives', {}, at('Ann', 'say', { othersFailWrite: 2 })),
+  'id-without-rumor': found(
+    'accounted',
+    { writeMsOfAnn: 30, tellOfAnn: 'targets', hearOfBob: 'pals', fault: 'killedBefore', faultAt: 'Ann', faultWrite: 3 },
+    at('Bob', 'part', { whom: 'Ann', briefMs: 25 }),
+    at('Ann', 'say', { briefMs: 5, unawaited: true }),
+    at('Ann', 'say', { unawaited: true }),
+  ),
+  'full-disk-repeats-handler': found(
+    'once',
+    { handlerOfBob: 'slow' },
+    BURST,
+    at('Bob', 'visit', { fullDisk: true, briefMs: 20_000 }),
+  ),
+  'held-delivered-early': found(
+    'arrives',
+    { pass: 'coin', passOfAnn: 'stem', handlerOfBob: 'slow', ...killsBob(1) },
+    at('Ann', 'say'),
+    at('Bob', 'visit'),
+  ),
+  'refusal-unreported': found(
+    'arrives',
+    { handlerOfBob: 'slow' },
+    BURST,
+    { do: 'update', by: 'Bob', version: 'strict' },
+    at('Bob', 'visit'),
+  ),
+  'held-up-unreported': found('arrives', { ...OUTDATED, ...killsBob(2) }, at('Ann', 'say', { briefMs: 300 }), EXTRA, {
+    do: 'update',
+    by: 'Bob',
+    version: 'whole',
+  }),
+  'block-takes-forwards': found(
+    'arrives',
+    { formOfCat: 'handlers', handlerOfCat: 'slow' },
+    BURST,
+    at('Cat', 'block', { whom: 'Bob' }),
+  ),
+  'follower-not-told': found('arrives', { oneWay: 'Ann drops Bob', MAX_RUMORS: 64 }, at('Ann', 'say', { atOnce: 100 })),
+  'first-reader-forgotten': found('accounted', { open: true, asleep: true }, at('Dan', 'say')),
+  'failed-watch-stays': found('arrives', { onWatchOfAnn: 'throws', asleep: true }),
+  'online-too-soon': found('call-works', {
+    addressed: 'lines',
+    greetsOfBob: true,
+    durableOfBob: false,
+    writeMsOfAnn: 30,
+  }),
+  'retry-drops-queue': found('arrives', { incomingOfBob: 'retries' }, BURST),
+  'loss-unprinted': found('prints', {}, at('Ann', 'say', { failWrite: 1 })),
+  'unread-unreported': found('arrives', LATE_STREAM, ...WITH_BACKLOG, SOON),
+  'unread-lost-at-crash': found('arrives', LATE_STREAM, ...WITH_BACKLOG, { ...SOON, killed: true }),
+  'unread-escapes-block': found('audience', LATE_STREAM, ...WITH_BACKLOG, {
+    do: 'block',
+    by: 'Bob',
+    whom: 'Ann',
+    soonMs: 1_500,
+  }),
+  'stranger-escapes-block': found(
+    'audience',
+    { open: true, unsigned: true, hops: 1, formOfAnn: 'handlers', handlerOfAnn: 'slow' },
+    { ...BURST, by: 'Dan' },
+    at('Ann', 'block', { whom: 'Dan' }),
+  ),
+  'trust-overtakes-lines': found(
+    'audience',
+    { eventsPerTurn: 2, tellOfBob: 'family' },
+    at('Bob', 'label', { whom: 'Cat', burst: 12 }),
+  ),
+  'part-overtakes-lines': found(
+    'arrives',
+    { eventsPerTurn: 2, addressed: 'lines' },
+    at('Bob', 'label', { whom: 'Ann', burst: 12 }),
+  ),
+  'backlog-reaches-back': found(
+    'audience',
+    { hops: 1, oneWay: 'Bob drops Cat', tellOfBob: 'targets', handlerOfBob: 'slow' },
+    BURST,
+    at('Bob', 'say', { briefMs: 1 }),
+    at('Bob', 'part', { whom: 'Cat' }),
+  ),
+  'audience-runs-late': found('audience', { addressed: 'lines' }, at('Bob', 'say')),
+  'dropped-reader-broadcasts': found('audience', { addressed: 'lines', schemaOfBob: 'forgets' }, at('Bob', 'say')),
+  'rebuilt-line-readdressed': found('audience', { addressed: 'lines', outgoingOfBob: 'rebuilds' }, at('Bob', 'say')),
+  'answer-takes-own-label': found(
+    'audience',
+    { addressed: 'lines', formOfBob: 'offering' },
+    BURST,
+    at('Bob', 'label', { whom: 'Cat' }),
+  ),
+  'local-line-answered': found(
+    'audience',
+    { addressed: 'lines', formOfAnn: 'offering', outgoingOfAnn: 'local' },
+    BURST,
+  ),
+  'default-adds-hop': found('audience', { ...ARCHIVE, schemaOfBob: 'defaults' }),
+  'narrower-schema-adds-hop': found('audience', ARCHIVE, at('Ann', 'say'), {
+    do: 'update',
+    by: 'Bob',
+    version: 'strict',
+  }),
+  'volatile-answer-adds-hop': found('audience', { ...ARCHIVE, durableOfBob: false }),
+  'unknown-sender-is-self': found(
+    'explains',
+    { pass: 'coin', passOfAnn: false, handlerOfBob: 'slow' },
+    BURST,
+    leaves('Bob'),
+  ),
+  'volatile-forgets-held': found('once', { pass: 'coin', durableOfAnn: false }, BURST),
+  'delayed-line-unwritten': found('arrives', { incomingOfBob: 'delays' }, at('Ann', 'say', { othersFailWrite: 3 })),
+};
