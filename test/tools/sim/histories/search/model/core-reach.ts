@@ -2,7 +2,7 @@
 import { MINUTE, SECOND, type Person } from '../history.ts';
 import { delaysOwn, isSlowAgent, setupOf, type Setup } from '../tables/core.ts';
 import type { Ledger, Message } from './ledger.ts';
-import type { Phone, Policy } from './phone.ts';
+import type { Phone, Policy, Report } from './phone.ts';
 import { admits, openWays, type Way } from './reach.ts';
 
 /** A subscription stands this long after a link or a change of trust, since a refused one is repeated after 15 s. */
@@ -12,8 +12,8 @@ const CROSSING_MS = 5 * SECOND;
 /** The slow calls of one run together. */
 const SLOW_RUN_MS = 35 * SECOND;
 const EMBARGO_MS = 2 * MINUTE;
-/** Within the ten minutes, and the 256 messages, that an open network keeps for a stranger. */
-const RECENT = { ms: 9 * MINUTE, count: 256 };
+/** Within the ten minutes, the 256 messages and the bytes that an open network keeps for a stranger. */
+const RECENT = { ms: 9 * MINUTE, count: 256, bytes: 2 ** 18 };
 
 const setupAt = ({ settings }: Ledger, { person }: Phone): Setup => setupOf(settings, person);
 const phonesOn = (ledger: Ledger, way: Way): readonly Phone[] => way.flatMap((person) => ledger.phonesOf(person));
@@ -33,7 +33,7 @@ export function promisedWays(ledger: Ledger, message: Message, reader: Phone): r
   return (isLocal ? [] : openWays(ledger, message, reader, tick, leftAt, true)).filter((way) => {
     const phones = phonesOn(ledger, way);
     const hops = phones.slice(1).map((to, at) => [phones[at] as Phone, to] as const);
-    const unlogged = hops.findLastIndex(([from, to]) => !hasBacklog(message, from, to));
+    const unlogged = hops.findLastIndex(([from, to]) => !hasBacklog(ledger, message, from, to));
     const isPrompt = hops.slice(0, unlogged + 1).every(([from, to]) => areConnected(ledger, message, from, to));
     const isClamped = phones.some((phone, at) => at > 0 && (setupAt(ledger, phone).maxHops ?? 15) < way.length - at);
     return !isClamped && (isPrompt || (way.length === 2 && isRecent(ledger, message, reader)));
@@ -49,18 +49,26 @@ export function isOffered(ledger: Ledger, message: Message, reader: Phone): bool
     [...by.policies(tick, message.leftAt), by.policy].every(({ hops }) => hops > 0) &&
     admits(by.policy, 'tell', reader.person, message) &&
     admits(reader.policy, 'hear', by.person, message) &&
-    by.meetings.at(-1)?.peers.includes(reader) === true
+    tieOf(reader, by, reader.policy, Infinity)?.name.endsWith('-up') === true
   );
 }
 
-function hasBacklog(message: Message, from: Phone, to: Phone): boolean {
+function hasBacklog({ settings }: Ledger, message: Message, from: Phone, to: Phone): boolean {
   const { by, tick, leftAt } = message;
   // A dropped friend whom `tell` still admits has become a follower.
   const isFriend = (policy: Policy): boolean =>
     policy.friends.includes(to) || !admits(policy, 'tell', to.person, message);
-  // The author's log keeps its lines while an update has set `durable: false`.
-  const logging = from === by ? [...from.policies(tick, leftAt), from.policy] : from.policies(tick);
+  // The author's log keeps its lines while an update has set `durable: false`. One for a proxy is not in it yet.
+  const logging = from === by && !settings.pass ? [...from.policies(tick, leftAt), from.policy] : from.policies(tick);
   return from.policies(tick).every(isFriend) && logging.every(({ isVolatile }) => !isVolatile) && wasDurable(to, tick);
+}
+
+/** The last news of a link. One between strangers carries rumors only if the overlay has made them neighbours. */
+function tieOf(phone: Phone, other: Phone, { pals }: Policy, untilMs: number): Report | undefined {
+  const kind = pals?.includes(other) ? 'link' : 'neighbor';
+  return phone.reports.findLast(
+    ({ name, peer, atMs = 0 }) => peer === other && name.startsWith(kind) && atMs <= untilMs,
+  );
 }
 
 function areConnected(ledger: Ledger, message: Message, from: Phone, to: Phone): boolean {
@@ -69,13 +77,11 @@ function areConnected(ledger: Ledger, message: Message, from: Phone, to: Phone):
   const fromMs = message.atMs - SUBSCRIBED_MS - slowMs;
   const toMs = message.atMs + CROSSING_MS + slowMs + (ledger.settings.pass ? EMBARGO_MS : 0);
   const [policy] = to.policies(message.tick, message.tick);
-  // A link between strangers carries rumors only if the overlay has made them neighbours.
-  const tie = policy?.pals?.includes(from) ? 'link' : 'neighbor';
-  const link = to.reports.findLast(({ name, peer, atMs = 0 }) => peer === from && name.startsWith(tie) && atMs <= toMs);
+  const tie = policy && tieOf(to, from, policy, toMs);
   return (
     [from, to].every((phone) => phone.wasCalm(fromMs, toMs)) &&
-    link?.name === `${tie}-up` &&
-    (link.atMs ?? Infinity) <= fromMs &&
+    tie?.name.endsWith('-up') === true &&
+    (tie.atMs ?? Infinity) <= fromMs &&
     policy !== undefined &&
     admits(policy, 'hear', from.person, message)
   );
@@ -86,7 +92,9 @@ function isRecent({ settings, messages }: Ledger, message: Message, reader: Phon
   const isOpen = ({ tell, hear, blocked, isVolatile }: Policy): boolean =>
     tell === 'anybody' && hear === 'anybody' && blocked.length === 0 && !isVolatile;
   const hasSmallLog = (settings.MAX_RUMORS ?? settings.maxPayloadWindowBytes) !== undefined;
-  if (isForFriends || settings.pass || hasSmallLog || messages.length > RECENT.count) return false;
+  const size = messages.reduce((sum, { bytes = 0 }) => sum + bytes + 300, 0);
+  if (isForFriends || settings.pass || hasSmallLog || messages.length > RECENT.count || size > RECENT.bytes)
+    return false;
   return (
     [by, reader].every((phone) => phone.policies(tick).every(isOpen)) &&
     by.meetings.some(

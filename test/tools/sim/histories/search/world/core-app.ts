@@ -11,7 +11,7 @@ import type { Message } from '../model/ledger.ts';
 import { checkHandling } from '../model/safety.ts';
 import { isAgent, LABELS, type Setup, type WhosName } from '../tables/core.ts';
 import { numberOf, type App, type appOf, type Listener } from './app.ts';
-import { greet } from './core-lines.ts';
+import { greet, noteLeft } from './core-lines.ts';
 import { interceptorsOf, throwIf } from './core-operators.ts';
 import { lineSchemas, type Line } from './core-schemas.ts';
 import type { Device } from './device.ts';
@@ -100,7 +100,7 @@ export class CoreApp {
     if (late && form === 'stream') setTimeout(() => isRunning() && device.isOpen && read(), SLOW_MS);
     else read();
     if (late && form === 'emitter') setTimeout(() => this.#addListeners(), SLOW_MS);
-    app.published$.subscribe(({ data }) => isRunning() && device.world.ledger.left(this.#messageOf(data as Line)));
+    app.published$.subscribe(({ data }) => isRunning() && noteLeft(device, this.#messageOf(data as Line)));
     if (greets) app.status$.subscribe(({ online }) => isRunning() && greet(device, online));
   }
 

@@ -69,6 +69,12 @@ export function greet(device: Device, online: readonly { readonly id: PeerId }[]
   }
 }
 
+/** A change of trust can take effect before its call has resolved. */
+export function noteLeft(device: Device, message: Message): void {
+  if (message.leftAt === undefined) device.glance();
+  device.world.ledger.left(message);
+}
+
 function startLine(device: Device, step: Partial<Step>, address: Address | undefined, mayBeOdd = true): Call {
   const { world, phone, version, disk } = device;
   const core = running(device.core);
@@ -94,7 +100,7 @@ function send(device: Device, core: CoreApp, message: Message, line: Line): Call
   // The app's state changes in its next statement. For a handler's effect, `audience` rightly runs later.
   if (setup.form !== 'offering') core.impostor = node.pals.targets().find((id) => id !== line.person);
   result?.then(
-    () => device.core === core && !delaysOwn(setup) && world.ledger.left(message),
+    () => device.core === core && !delaysOwn(setup) && noteLeft(device, message),
     () => (message.state = 'refused'),
   );
   return { message, line, result };
