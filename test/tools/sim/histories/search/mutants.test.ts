@@ -110,7 +110,7 @@ const SHRUNK: Readonly<Record<string, Found>> = {
     ],
   },
   'loss-by-count': {
-    promise: 'arrives',
+    promise: 'closing',
     seed: 464,
     settings: { apart: true, MAX_RUMORS: 64 },
     steps: [
