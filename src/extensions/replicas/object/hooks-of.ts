@@ -1,4 +1,4 @@
-/** What `GossipRun` asks of an object, for one run. */
+/** The hooks through which `GossipRun` calls a replicated object during one run. */
 import type { Bowl, MarkedData } from '../../../base/agent.ts';
 import type { ObjectHooks } from '../../../wrapper/object-hooks.ts';
 import { callLogOf } from './call-log.ts';
