@@ -266,6 +266,19 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     expect((await settled(scene))[0]).toEqual(['signed', 'large']);
   },
 
+  async "The sender's update makes its schema refuse a message that waits for a proxy"() {
+    const scene = await circleOf('ann-bob bob-cat', {
+      all: { pass: 'stem', marks: { short: { schema: z.string() } } },
+    });
+    const { ann, bob } = scene;
+    await bob.close();
+    await ann.say('hello', 'short');
+    await ann.close();
+    await ann.start({ marks: { short: { schema: z.string().max(2) } } });
+    await bob.start();
+    expect([await settled(scene), ann.counted('held-spoilt')]).toEqual([[[], []], 1]);
+  },
+
   async 'An update sets `durable: false`'() {
     const scene = await inLine();
     const { ann, bob } = scene;

@@ -1,5 +1,6 @@
 /** The excuses that only the core's apps need, since those filter, refuse, wait and read streams. */
 import { isSigned, setupOf } from '../tables/core.ts';
+import { wasDurable } from './core-reach.ts';
 import type { Excuse } from './excuses.ts';
 import type { Duty } from './gaps.ts';
 import type { Report } from './phone.ts';
@@ -67,6 +68,15 @@ export const CORE_EXCUSES = {
       setupOf(ledger.settings, reader.person).form === 'stream' &&
       reader.crashes.some(({ tick, isAtWrite }) => isAtWrite && tick > (message.holders.get(reader) ?? Infinity)),
   },
+  'held-refused': {
+    class: 'limit',
+    isCore: true,
+    isTold: true,
+    manual: '`held-spoilt`. The message is not sent.',
+    applies: (duty) =>
+      duty.message.by.refused.has(duty.message) &&
+      unspent(duty, reportsOn(duty.message, duty.message.by, ['held-spoilt'])),
+  },
   'signer-blocked': {
     class: 'choice',
     isCore: true,
@@ -82,7 +92,10 @@ export const CORE_EXCUSES = {
       const { ledger, reader, message } = duty;
       const isSpared =
         isSigned(ledger.settings) && reader.policies(message.tick).every(({ friends }) => friends.includes(message.by));
+      // A node without a log leaves no trace of what it has had.
+      const mayHaveWaited = message.holders.has(reader) || !wasDurable(reader, message.tick);
       return (
+        mayHaveWaited &&
         !isSpared &&
         unspent(
           duty,

@@ -1,11 +1,12 @@
 /** The excuses for what must not happen, such as a repeat. Like those for duties, each quotes the manual. */
 import { DAY, ITEM_LIFE_MS } from '../history.ts';
-import { setupOf } from '../tables/core.ts';
+import { isAgent, setupOf } from '../tables/core.ts';
 import { MIN_APART_BYTES } from './circumstances.ts';
 import { offers, wasDurable } from './core-reach.ts';
 import { mayApply, type Classified } from './excuse-classes.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
-import type { Phone } from './phone.ts';
+import type { Phone, Policy } from './phone.ts';
+import { admits } from './reach.ts';
 import { isOneOf, wasSwept, type Cause } from './reports.ts';
 
 interface Lapse extends Violation {
@@ -32,9 +33,6 @@ interface LapseExcuse extends Classified {
 const BODY_LIFE_MS = 30 * DAY;
 const MAILBOX_STEMS = 48;
 const SEEN_RETENTION_MS = 14 * DAY;
-
-/** An author gets an own message for the first time. */
-const isEcho = ({ phone, message }: Lapse): boolean => message?.by === phone && !phone.handled.has(message);
 
 const isEchoLate = ({ settings }: Ledger, { newer = 0 }: Lapse): boolean =>
   newer >= (settings.MAX_PENDING_ECHOES ?? Infinity);
@@ -122,12 +120,16 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     isCore: true,
     manual: 'The author may get it, as if a friend had sent it.',
     promises: ['once'],
-    applies({ settings: { pass, noOutbox } }, lapse) {
+    applies({ settings }, lapse) {
+      const { pass, noOutbox } = settings;
       const { phone, message } = lapse;
       const isStem = phone
         .policies(message?.tick ?? 0)
         .some((one) => one.isStem ?? (pass === 'stem-now' || (pass === 'stem' && noOutbox)));
-      return isStem && isEcho(lapse) && hasRestarted(lapse);
+      // An agent has saved its own line at the call, so a handler's second run after a failed write looks like a repeat.
+      const mayBeRerun =
+        isAgent(setupOf(settings, phone.person)) && phone.reported(['store-failed'], message?.tick ?? 0) > 0;
+      return isStem && message?.by === phone && (!phone.handled.has(message) || mayBeRerun) && hasRestarted(lapse);
     },
   },
   'no-seen-set': {
@@ -151,6 +153,32 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
         (phone) =>
           message?.holders.has(phone) && offers(ledger, phone, message) && (!settings.byContent || changesData(phone)),
       );
+    },
+  },
+  'answer-is-wider': {
+    class: 'choice',
+    isCore: true,
+    manual: 'These data were never published, so the subscriber gets them',
+    promises: ['audience'],
+    applies(ledger, { phone, message, sender = message?.by }) {
+      if (message === undefined || sender !== message.by || !offers(ledger, sender, message)) return false;
+      const wasNarrow = sender.policies(message.tick, message.leftAt).some(({ isStrict }) => isStrict);
+      const isOffered = (policy: Policy): boolean =>
+        !policy.isStrict && policy.hops > 0 && admits(policy, 'tell', phone.person, message);
+      return wasNarrow && !message.isForFriends && sender.policies(message.tick).some(isOffered);
+    },
+  },
+  'recent-again': {
+    class: 'inherent',
+    isCore: true,
+    manual: 'It gets the recent messages at each subscription',
+    promises: ['order'],
+    applies(_, { phone, sender, message }) {
+      if (sender === undefined || message === undefined) return false;
+      const lacksBacklog = ({ tell, friends }: Policy): boolean => tell === 'anybody' && !friends.includes(phone);
+      const hasRefused =
+        phone.refused.has(message) || phone.policies(message.tick).some(({ blocked }) => blocked.includes(sender));
+      return hasRefused && sender.policies(message.tick).some(lacksBacklog);
     },
   },
   'rests-without-log': {

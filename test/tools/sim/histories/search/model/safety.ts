@@ -107,7 +107,7 @@ export function checkArrivals(ledger: Ledger): void {
     const { core } = ledger.settings;
     if (core ? mayHaveLine(ledger, reader, message, tick, src) : mayHave(ledger, reader, message, tick, tick)) continue;
     const wasEverListed = !core && mayHave(ledger, reader, message, tick, message.tick);
-    judgeLapse(ledger, { promise: 'audience', text, phone: reader, message, wasEverListed });
+    judgeLapse(ledger, { promise: 'audience', text, phone: reader, message, sender: src, wasEverListed });
   }
 }
 
