@@ -78,6 +78,12 @@ export class TurnCommitBatcher {
     return this.#events > 0;
   }
 
+  /** Whether a delivery waits for the disk, and with it the report for `received$`. */
+  get hasDelivery(): boolean {
+    const batches = [...this.#written, this.#open];
+    return batches.some((batch) => batch?.events.some(({ event }) => event.handler === 'onRumor'));
+  }
+
   /**
    * The entry for the seen-set that an event has made, and that waits for the disk. Like a saved value, it is visible
    * only to the agent's later events, which fail with it.
