@@ -69,6 +69,9 @@ export function checkHandling(
     ledger.broke('audience', `${text}, despite a block`);
 }
 
+const hasRestartedSince = (phone: Phone, tick: number): boolean =>
+  phone.openedAt > tick || phone.reported(['store-failed'], tick) > 0;
+
 /** Those who can have brought a line. None if the node may have forgotten which, as after a restart. */
 function knownBringers({ settings, port, phones }: Ledger, reader: Phone, line: Message): readonly Phone[] {
   const hadAt = line.holders.get(reader) ?? 0;
@@ -84,7 +87,9 @@ function overtaker(reader: Phone, message: Message, src: Phone): Message | undef
   // A line can be on the friend's disk while it waits outside the log.
   const wasHandledFirst = (other: Message): boolean =>
     src.handled.has(message) && [...src.handled.keys()].find((one) => one === other || one === message) === other;
-  if (message.mark !== 'line') return undefined;
+  // After a restart, a node without a log takes a line that returns for a new one.
+  const mayHaveNewPlace = !wasDurable(src, message.tick) && hasRestartedSince(src, placeOf(message));
+  if (message.mark !== 'line' || mayHaveNewPlace) return undefined;
   for (const [other, from] of reader.handled)
     if (
       from === src &&
