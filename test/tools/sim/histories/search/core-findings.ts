@@ -138,4 +138,24 @@ export const CORE_FINDINGS = {
   ),
   'volatile-forgets-held': found('once', { pass: 'coin', durableOfAnn: false }, BURST),
   'delayed-line-unwritten': found('arrives', { incomingOfBob: 'delays' }, at('Ann', 'say', { othersFailWrite: 3 })),
+  'stream-ends-early': found(
+    'arrives',
+    { formOfAnn: 'stream' },
+    { do: 'visit', by: 'Ann', offline: true, burst: 40 },
+    { do: 'label', by: 'Bob', burst: 12, stays: true },
+    leaves('Ann'),
+  ),
+  'evicted-not-withdrawn': found(
+    'once',
+    { MAX_RUMORS: 64 },
+    { do: 'say', by: 'Cat', crashAfterWrite: 5, failWrite: 1, atOnce: 100 },
+  ),
+  'evicted-in-delivery-returns': found(
+    'once',
+    { open: true, formOfAnn: 'handlers', handlerOfAnn: 'slow', writeMsOfBob: 30, MAX_RUMORS: 64 },
+    { do: 'say', by: 'Dan', cutAfterBytes: 3_000, atOnce: 100 },
+    { do: 'setHops', by: 'Dan', hasty: true },
+    { do: 'visit', by: 'Ann' },
+    { do: 'visit', by: 'Bob', burst: 40 },
+  ),
 };

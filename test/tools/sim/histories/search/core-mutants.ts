@@ -224,4 +224,18 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['incoming'],
     changes: [['wrapper/intercept/interception.ts', 'this.#perform(unsavedReport(outcome.message))', NOTHING]],
   },
+  'stream-ends-early': {
+    fault: 'A close ends `received$` while deliveries wait for the disk.',
+    changes: [['runtime/host/agent/agent-runner.ts', 'this.#state.isWritingDelivery', 'false']],
+  },
+  'evicted-not-withdrawn': {
+    fault: 'A failed write withdraws only the lines that are still in the table.',
+    rows: ['MAX_RUMORS'],
+    changes: [['runtime/exchange/exchange.ts', 'this.#log.withdrawEvicted(id)', NOTHING]],
+  },
+  'evicted-in-delivery-returns': {
+    fault: 'A line that leaves the log while its handler runs is new when a second copy comes.',
+    rows: ['MAX_RUMORS'],
+    changes: [['runtime/host/rumors/exchange-io-adapter.ts', 'isHalfOf(evicted, bytes, idAt)', 'false']],
+  },
 };

@@ -51,7 +51,9 @@ class Shrinker {
   }
 
   dropSettings(): Promise<void> {
-    return bisect(Object.keys(this.best.history.settings), (names) =>
+    const { settings } = this.best.history;
+    // The core has no relay, so its history would fail for another reason without these two.
+    return bisect(Object.keys(omit(settings, settings.core ? ['core', 'noOutbox'] : [])), (names) =>
       this.#attempt({ settings: omit(this.best.history.settings, names) }),
     );
   }

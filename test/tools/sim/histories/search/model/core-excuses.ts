@@ -38,8 +38,14 @@ export const CORE_EXCUSES = {
     isCore: true,
     isTold: true,
     manual: '`operator-ended` or `operator-dropped`.',
-    applies: ({ reader, message }) =>
-      reportsOn(message, reader, ['operator-dropped']).some(({ lines }) => lines?.includes(message.number)),
+    applies({ reader, message, counted }) {
+      const reports = reportsOn(message, reader, ['operator-dropped']);
+      // The event hands back only the newest, and counts all.
+      const countsOlder = (one: Report): boolean =>
+        new Set(counted.get(one)).add(message).size <= one.count - (one.lines?.length ?? 0);
+      if (reports.some(({ lines }) => lines?.includes(message.number))) return true;
+      return message.holders.has(reader) && reports.find(countsOlder);
+    },
   },
   unheard: {
     class: 'limit',

@@ -55,10 +55,15 @@ export function greet(device: Device, online: readonly { readonly id: PeerId }[]
     device.glance();
     const draft = { readers: [onlyFor], isForFriends: true, onlyFor };
     const { message, result } = startLine(device, {}, { data: { person: id }, draft }, false);
+    // A friend whom `tell` does not admit yet is rightly listed for telling this node.
+    const isAdmitted =
+      phone.policy.tell !== 'mutuals' ||
+      phone.reports.some(({ name, peer }) => name === 'pal-added' && peer?.person === onlyFor);
     const isPrompt = message.leftAt !== undefined;
     result?.catch((error: { readonly value?: unknown }) => {
       message.state = 'refused';
       if (
+        isAdmitted &&
         isPrompt &&
         error.value === 'offline' &&
         device.isOpen &&
