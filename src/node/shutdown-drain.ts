@@ -84,6 +84,13 @@ export class ShutdownDrain {
     await this.#saveConfirmations(apps);
   }
 
+  /** Completes the apps' Observables, once `received$` has emitted the deliveries that wait for the disk. */
+  async endStreams(apps: readonly RunningApp[]): Promise<void> {
+    const deliveries = apps.flatMap((app) => app.endDeliveries() ?? []);
+    if (deliveries.length > 0) await this.atMost((done) => void Promise.all(deliveries).then(done));
+    for (const app of apps) app.endStreams();
+  }
+
   async #saveConfirmations(apps: ReadonlyMap<string, RunningApp>): Promise<void> {
     const statuses = [...apps.values()].flatMap(({ friendsStatus }) => friendsStatus ?? []);
     await Promise.all(statuses.map((status) => this.atMost((done) => status.afterSaving(done))));

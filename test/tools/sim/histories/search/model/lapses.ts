@@ -126,7 +126,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       const isStem = phone
         .policies(message?.tick ?? 0)
         .some((one) => one.isStem ?? (pass === 'stem-now' || (pass === 'stem' && noOutbox)));
-      // An agent has saved its own line at the call, so a handler's second run after a failed write looks like a repeat.
+      // An agent has saved its own line at the call, so a second run after a failed write looks like a repeat.
       const mayBeRerun =
         isAgent(setupOf(settings, phone.person)) && phone.reported(['store-failed'], message?.tick ?? 0) > 0;
       return isStem && message?.by === phone && (!phone.handled.has(message) || mayBeRerun) && hasRestarted(lapse);
