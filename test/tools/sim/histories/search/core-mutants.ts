@@ -234,8 +234,10 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [['runtime/exchange/exchange.ts', 'this.#log.withdrawEvicted(id)', NOTHING]],
   },
   'evicted-in-delivery-returns': {
-    fault: 'A line that leaves the log while its handler runs is new when a second copy comes.',
+    fault: 'A line that leaves the log before its delivery is on disk is new when a second copy comes.',
     rows: ['MAX_RUMORS'],
-    changes: [['runtime/host/rumors/exchange-io-adapter.ts', 'isHalfOf(evicted, bytes, idAt)', 'false']],
+    changes: [
+      ['runtime/host/rumors/exchange-io-adapter.ts', 'this.exchange.evictedDeliveries.has(bytes, idAt)', 'false'],
+    ],
   },
 };

@@ -1,6 +1,7 @@
 /** Matches events and statuses with a duty: by their app, their peer, their time, their addresses and their count. */
 import type { AgentEventName } from '../../../../../../src/base/agent-event-names.ts';
 import type { LossCode } from '../../../../../../src/base/loss-events.ts';
+import { wasDurable } from './core-reach.ts';
 import { endsOf, haveMet, isFlood, type Duty, type Gap } from './gaps.ts';
 import type { Message } from './ledger.ts';
 import type { Phone, Policy, Report } from './phone.ts';
@@ -115,7 +116,9 @@ export const mayBeUnknown = ({ ledger, message }: Duty): boolean =>
 function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
   const { message, reader } = duty;
   const about = (other: Phone, reports: readonly Report[]) => reports.filter(({ peer = other }) => peer === other);
-  const holders = endsOf(duty, gaps).filter((phone) => message.holders.has(phone) || !isFlood(duty));
+  // A node without a log leaves no trace of what it has had.
+  const mayHave = (phone: Phone): boolean => message.holders.has(phone) || !wasDurable(phone, message.tick);
+  const holders = endsOf(duty, gaps).filter((phone) => mayHave(phone) || !isFlood(duty));
   return [
     // These come first, since the other reports can also count a message of a known mark.
     ...[reader, ...holders].flatMap((phone) =>
