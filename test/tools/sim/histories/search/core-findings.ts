@@ -138,6 +138,13 @@ export const CORE_FINDINGS = {
   ),
   'volatile-forgets-held': found('once', { pass: 'coin', durableOfAnn: false }, BURST),
   'delayed-line-unwritten': found('arrives', { incomingOfBob: 'delays' }, at('Ann', 'say', { othersFailWrite: 3 })),
+  'forwards-past-block': found(
+    'audience',
+    { handlerOfBob: 'slow', incomingOfBob: 'delays' },
+    { do: 'say', by: 'Ann', count: 6 },
+    at('Bob', 'block', { whom: 'Cat' }),
+    at('Ann', 'say'),
+  ),
   'stream-ends-early': found(
     'arrives',
     { formOfAnn: 'stream' },

@@ -224,6 +224,11 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['incoming'],
     changes: [['wrapper/intercept/interception.ts', 'this.#perform(unsavedReport(outcome.message))', NOTHING]],
   },
+  'forwards-past-block': {
+    fault: "A node forwards to a blocked friend until its slow agent's queue reaches the block.",
+    rows: ['handler=slow'],
+    changes: [['runtime/host/hosted-agent.ts', 'this.#holdUntilKicked(only)', NOTHING]],
+  },
   'stream-ends-early': {
     fault: 'A close ends `received$` while deliveries wait for the disk.',
     changes: [['runtime/host/agent/agent-runner.ts', 'this.#state.isWritingDelivery', 'false']],
