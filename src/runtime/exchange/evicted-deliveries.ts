@@ -1,6 +1,6 @@
 /**
- * The rumors that the log has evicted after the app got them, and before their delivery was on disk. Neither the log nor
- * the seen-set has them meanwhile. The app's bound on unwritten events bounds them. Sans-I/O.
+ * The rumors that the log has evicted after the app got them, and before their delivery was on disk. Neither the log
+ * nor the seen-set has them meanwhile. The app's bound on unwritten events bounds them. Sans-I/O.
  */
 import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
 

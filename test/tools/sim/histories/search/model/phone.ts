@@ -116,8 +116,8 @@ export class Phone {
   /** The lines that its schema has refused, each with the start of that run. */
   readonly refused = new Map<Message, number>();
   readonly crashes: Crash[] = [];
-  /** The times in which its app ran with a connection, a working disk and one policy. */
   readonly #trustChangesMs: number[] = [];
+  /** The times in which its app ran with a connection, a working disk and one policy. */
   readonly #calms: { readonly fromMs: number; toMs: number }[] = [];
   readonly #policies: { readonly tick: number; readonly policy: Policy }[] = [];
   #digest = '';
