@@ -126,9 +126,10 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       const isStem = phone
         .policies(message?.tick ?? 0)
         .some((one) => one.isStem ?? (pass === 'stem-now' || (pass === 'stem' && noOutbox)));
-      // An agent has saved its own line at the call, so a second run after a failed write looks like a repeat.
-      const mayBeRerun =
-        isAgent(setupOf(settings, phone.person)) && phone.reported(['store-failed'], message?.tick ?? 0) > 0;
+      // An agent has saved its own line at the call, so a second run after a fault looks like a repeat.
+      const since = message?.tick ?? 0;
+      const hadFault = phone.reported(['store-failed'], since) > 0 || phone.crashes.some(({ tick }) => tick > since);
+      const mayBeRerun = isAgent(setupOf(settings, phone.person)) && hadFault;
       return isStem && message?.by === phone && (!phone.handled.has(message) || mayBeRerun) && hasRestarted(lapse);
     },
   },
