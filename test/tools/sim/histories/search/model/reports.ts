@@ -119,17 +119,21 @@ function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
   // A node without a log leaves no trace of what it has had.
   const mayHave = (phone: Phone): boolean => message.holders.has(phone) || !wasDurable(phone, message.tick);
   const holders = endsOf(duty, gaps).filter((phone) => mayHave(phone) || !isFlood(duty));
+  // A forwarder that has the line on its disk has not missed it, even if its own app has.
+  const isOpen = ({ to }: Gap): boolean => !duty.ledger.settings.core || to === reader || !message.holders.has(to);
   return [
     // These come first, since the other reports can also count a message of a known mark.
     ...[reader, ...holders].flatMap((phone) =>
       mayBeUnknown(duty) ? reportsOn(message, phone, ['quarantine-full']) : [],
     ),
     ...(message.kind === 'reply' ? endsOf(duty, gaps).flatMap((phone) => reportsOn(message, phone, MISSED_REPLY)) : []),
-    ...gaps.flatMap(({ from, to }) => [
-      ...about(from, reportsOn(message, to, MISSED_RUMOR, message.holders.get(from))),
-      ...about(to, reportsOn(message, from, ['dropped', 'outbox-trimmed'], message.holders.get(from))),
-      ...about(to, isFlood(duty) ? [] : reportsOn(message, from, ['peer-queue'])),
-    ]),
+    ...gaps
+      .filter(isOpen)
+      .flatMap(({ from, to }) => [
+        ...about(from, reportsOn(message, to, MISSED_RUMOR, message.holders.get(from))),
+        ...about(to, reportsOn(message, from, ['dropped', 'outbox-trimmed'], message.holders.get(from))),
+        ...about(to, isFlood(duty) ? [] : reportsOn(message, from, ['peer-queue'])),
+      ]),
     ...[reader, ...holders].flatMap((phone) => reportsOn(message, phone, ['lagged', 'poison'])),
     ...reportsOn(message, message.by, ['operator-dropped']),
     // In the core, each reader to whom a line was promised must be told, too.
