@@ -73,28 +73,6 @@ describe('a message whose delivery could not be written', () => {
     expect([bob.heard, bob.told('store-failed')]).toEqual([['hello'], ['1']]);
   });
 
-  test.each(['app', 'node'] as const)(
-    'reaches `received$` if the %s closes during the write of its delivery',
-    async (which) => {
-      const { circle, ann, bob }: Scene = await circleOf('ann-bob', {
-        all: { form: 'bare' },
-        bob: { limits: { closeTimeoutMs: 1_000 } },
-      });
-      let closing: Promise<void> | undefined;
-      const { writes } = bob.disk;
-      // The first write has the message, and the second its delivery. A node's close first drains for a second.
-      bob.disk.beforeWrite = () => {
-        if (bob.disk.writes !== writes + 2) return undefined;
-        closing = bob[which].close();
-        return circle.nap(1_500);
-      };
-      await ann.say('hello');
-      await circle.pass(5_000);
-      await closing;
-      expect([closing !== undefined, bob.heard]).toEqual([true, ['hello']]);
-    },
-  );
-
   test('takes the deliveries with it that ran during its write, since they have read its changes', async () => {
     let write: ReturnType<typeof holdNextWrite> | undefined;
     const handle = async (text: string, bowl: Bowl) => {
@@ -113,6 +91,38 @@ describe('a message whose delivery could not be written', () => {
     await ann.say(lines(2));
     await circle.pass(10_000);
     expect([bob.app.peek('/'), bob.told('store-failed')]).toEqual([lines(2), ['1']]);
+  });
+});
+
+describe('a message whose delivery is being written', () => {
+  test.each(['app', 'node'] as const)('reaches `received$` if the %s closes meanwhile', async (which) => {
+    const { circle, ann, bob }: Scene = await circleOf('ann-bob', {
+      all: { form: 'bare' },
+      bob: { limits: { closeTimeoutMs: 1_000 } },
+    });
+    let closing: Promise<void> | undefined;
+    const { writes } = bob.disk;
+    // The first write has the message, and the second its delivery. A node's close first drains for a second.
+    bob.disk.beforeWrite = () => {
+      if (bob.disk.writes !== writes + 2) return undefined;
+      closing = bob[which].close();
+      return circle.nap(1_500);
+    };
+    await ann.say('hello');
+    await circle.pass(5_000);
+    await closing;
+    expect([closing !== undefined, bob.heard]).toEqual([true, ['hello']]);
+  });
+
+  test('reaches `received$` if a subscriber closes the app on an earlier message of the same write', async () => {
+    const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'bare' } });
+    bob.app.received$.subscribe(() => void bob.app.close());
+    await ann.say(lines(5));
+    await circle.pass(2_000);
+    await bob.close();
+    await bob.start();
+    await circle.pass(2_000);
+    expect(bob.heard).toEqual(lines(5));
   });
 });
 

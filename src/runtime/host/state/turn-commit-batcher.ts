@@ -41,6 +41,8 @@ export class TurnCommitBatcher {
   #open: Batch | undefined;
   /** The batches that were appended to the store and are not on disk yet, in order. */
   readonly #written: Batch[] = [];
+  /** The batch whose events are being reported, since a subscriber can call back into the agent. */
+  #ending: Batch | undefined;
   #bytes = 0;
   /** The number of events that wait for the disk. */
   #events = 0;
@@ -80,7 +82,7 @@ export class TurnCommitBatcher {
 
   /** Whether a delivery waits for the disk, and with it the report for `received$`. */
   get hasDelivery(): boolean {
-    const batches = [...this.#written, this.#open];
+    const batches = [this.#ending, ...this.#written, this.#open];
     return batches.some((batch) => batch?.events.some(({ event }) => event.handler === 'onRumor'));
   }
 
@@ -167,7 +169,12 @@ export class TurnCommitBatcher {
     // The store fails all that it was given. The events since then have read the failed changes, too.
     const dependent = error !== undefined && this.#written.length === 0 ? this.#open : undefined;
     if (dependent !== undefined) this.#open = undefined;
-    this.#end(batch, error);
+    this.#ending = batch;
+    try {
+      this.#end(batch, error);
+    } finally {
+      this.#ending = undefined;
+    }
     if (dependent !== undefined) this.#end(dependent, error);
   };
 
