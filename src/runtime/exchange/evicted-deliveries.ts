@@ -12,7 +12,7 @@ interface Delivery {
 
 export class EvictedDeliveries {
   /** The app's cursor on disk; `Infinity` if it has none. */
-  savedTo = Infinity;
+  savedTo: number = Infinity;
   readonly #byId = new Map<string, Delivery>();
 
   add(id: Uint8Array, delivery: Delivery): void {
