@@ -106,6 +106,37 @@ describe('hops', () => {
     expect(cat.texts).toEqual(['of Bob']);
   });
 
+  test.each([
+    ['all fields', { tags: z.array(z.string()), seen: z.boolean() }, {}],
+    ['one more field', { tags: z.array(z.string()) }, {}],
+    ['all fields of a signed mark', { tags: z.array(z.string()), seen: z.boolean() }, { signed: true }],
+  ])('an update whose schema keeps %s leaves a message without hops at home', async (_, fields, options) => {
+    const schema = z.object({ text: z.string() });
+    const { table, bob, cat } = await archivists({ rule: { schema, ...options } });
+    await table.after(bob.app.poke('share', { text: 'public', tags: [], seen: true }));
+    await table.after(bob.app.configure({ hops: 0 }));
+    await table.after(bob.app.poke('share', { text: 'private', tags: [], seen: true }));
+    await table.after(bob.app.configure({ hops: 1 }));
+    bob.rule = { schema: schema.extend(fields), ...options };
+    await table.restart(bob);
+    await table.after(befriend(bob.node, cat.node));
+    expect(cat.texts).toEqual(['public']);
+  });
+
+  test('so does an update of an agent that saves nothing', async () => {
+    const { table, ann, bob } = await archivists({ rule });
+    const note = { text: 'private', tags: [] };
+    const version = (schema: z.ZodType<object>, notes: readonly object[]): Agent => {
+      const marks = defineMarks({ note: schema });
+      const onWatch = () => notes.map((one) => marks.answer('note', one));
+      return withGossip({ onPoke: () => marks.invent('note', note), onWatch }, { marks });
+    };
+    await table.replace(bob, version(z.object({ text: z.string() }), []));
+    await table.after(bob.app.configure({ hops: 0 }), bob.app.poke('note'), bob.app.configure({ hops: 1 }));
+    await table.replace(bob, version(rule, [note, { text: 'public' }]));
+    expect(ann.texts).toEqual(['public']);
+  });
+
   test('signed answers that `outgoing` has only rebuilt keep their author and hops', async () => {
     const { table, bot, ann, cat } = await Table.seated('link', (one) => (one.sharing = { hops: 2 }));
     const marks = defineMarks({ line: { schema: String, signed: true, repeat: true } });

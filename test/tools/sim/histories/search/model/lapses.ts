@@ -6,7 +6,6 @@ import { offers, wasDurable } from './core-reach.ts';
 import { mayApply, type Classified } from './excuse-classes.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
 import type { Phone, Policy } from './phone.ts';
-import { admits } from './reach.ts';
 import { isOneOf, wasSwept, type Cause } from './reports.ts';
 
 interface Lapse extends Violation {
@@ -154,19 +153,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
         (phone) =>
           message?.holders.has(phone) && offers(ledger, phone, message) && (!settings.byContent || changesData(phone)),
       );
-    },
-  },
-  'answer-is-wider': {
-    class: 'choice',
-    isCore: true,
-    manual: 'These data were never published, so the subscriber gets them',
-    promises: ['audience'],
-    applies(ledger, { phone, message, sender = message?.by }) {
-      if (message === undefined || sender !== message.by || !offers(ledger, sender, message)) return false;
-      const wasNarrow = sender.policies(message.tick, message.leftAt).some(({ isStrict }) => isStrict);
-      const isOffered = (policy: Policy): boolean =>
-        !policy.isStrict && policy.hops > 0 && admits(policy, 'tell', phone.person, message);
-      return wasNarrow && !message.isForFriends && sender.policies(message.tick).some(isOffered);
     },
   },
   'recent-again': {
