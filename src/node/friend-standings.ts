@@ -33,12 +33,12 @@ export class FriendStandings implements FriendsLookup {
   }
 
   /** A friend who has not answered yet is absent, and not excluded. Nothing is sent before `tell` admits it. */
-  standingsUnder(config: unknown): (peer: PeerId) => Standing {
+  standingsUnder(config: unknown, field: 'hear' | 'tell' = 'tell'): (peer: PeerId) => Standing {
     const { inviters } = this;
     const policy = HearTellPeerPolicy.current(this.#port.our, this.#port.trust);
     for (const inviter of inviters) policy.apply('meet', inviter);
     return (peer) => {
-      const refusal = policy.refusal((config as GossipConfig).tell, peer);
+      const refusal = policy.refusal((config as GossipConfig)[field], peer);
       if (refusal === 'not-mutual') return !inviters.includes(peer) && this.#hasLeft(peer) ? 'left' : 'owed';
       if (refusal === undefined) return 'owed';
       return refusal === 'not-a-pal' ? 'parted' : 'excluded';

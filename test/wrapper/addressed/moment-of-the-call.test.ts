@@ -190,6 +190,15 @@ test('a later block still ends the backlog', async () => {
   expect(cat.got).toEqual(['later']);
 });
 
+test('`stranded` counts the calls that were still queued at a block', async () => {
+  const { table, bot, cat } = await Table.seated('link', (one) => (one.sharing = { hops: 1 }));
+  await table.until(bot.node.pals.meet(cat.id, ['family']));
+  await table.leave(cat);
+  const notes = EARLIER.map((text) => bot.whisper(text, FAMILY));
+  await table.after(sayMany(bot), ...notes, bot.node.pals.block(cat.id));
+  expect(bot.counted('stranded')).toBe(2 * MANY);
+});
+
 describe('`audience` runs at the call', () => {
   class Dealer {
     seat: PeerId | undefined;

@@ -145,6 +145,25 @@ export const CORE_FINDINGS = {
     at('Bob', 'block', { whom: 'Cat' }),
     at('Ann', 'say'),
   ),
+  'hears-past-block': found(
+    'audience',
+    { handlerOfBob: 'slow', incomingOfBob: 'delays' },
+    { do: 'say', by: 'Ann', count: 6 },
+    at('Bob', 'block', { whom: 'Cat' }),
+    at('Cat', 'say'),
+  ),
+  'block-overtakes-calls': found(
+    'arrives',
+    { eventsPerTurn: 2, addressed: 'lines', schemaOfBob: 'forgets' },
+    { do: 'block', by: 'Bob', burst: 6 },
+  ),
+  'wider-schema-adds-hop': found(
+    'audience',
+    { byContent: true, formOfAnn: 'offering', versionOfAnn: 'strict' },
+    { do: 'setHops', by: 'Ann', hops: 0 },
+    { do: 'say', by: 'Ann' },
+    { do: 'setHops', by: 'Ann' },
+  ),
   'stream-ends-early': found(
     'arrives',
     { formOfAnn: 'stream' },

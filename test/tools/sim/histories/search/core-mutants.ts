@@ -5,6 +5,7 @@ const NOTHING = 'undefined';
 const RUN = 'wrapper/gossip-run.ts';
 const AGENT_RUMORS = 'runtime/host/rumors/agent-rumors.ts';
 const AUDIENCE = 'wrapper/effects/chosen-audience.ts';
+const TRUST_LAG = 'runtime/host/subscriptions/trust-lag.ts';
 const REACH = 'wrapper/saved/answer-reach.ts';
 const BACKLOG = 'node/received-backlog.ts';
 
@@ -153,7 +154,9 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'trust-overtakes-lines': {
     fault: 'A new label, an unblock or a new friend admits somebody to the lines from before it.',
     rows: ['burst'],
-    changes: [['pals/pals-agent.ts', "['meet', 'part', 'unfriend', 'unblock', 'redeem']", "['part', 'unfriend']"]],
+    changes: [
+      ['pals/pals-agent.ts', "['meet', 'part', 'unfriend', 'block', 'unblock', 'redeem']", "['part', 'unfriend']"],
+    ],
   },
   'part-overtakes-lines': {
     fault: 'The loss of a label takes somebody from the readers of the lines from before it.',
@@ -227,7 +230,22 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'forwards-past-block': {
     fault: "A node forwards to a blocked friend until its slow agent's queue reaches the block.",
     rows: ['handler=slow'],
-    changes: [['runtime/host/hosted-agent.ts', 'this.#holdUntilKicked(only)', NOTHING]],
+    changes: [[TRUST_LAG, 'this.#barsSubscriber(only)', 'false']],
+  },
+  'hears-past-block': {
+    fault: "A node takes a blocked friend's lines until its slow agent's queue reaches the block.",
+    rows: ['handler=slow'],
+    changes: [[TRUST_LAG, 'this.#unseen === 0', 'true']],
+  },
+  'block-overtakes-calls': {
+    fault: 'A block keeps the queued lines from a friend, and `stranded` does not count them.',
+    rows: ['burst'],
+    changes: [['pals/pals-agent.ts', 'one === type', "one === type && one !== 'block'"]],
+  },
+  'wider-schema-adds-hop': {
+    fault: 'An update that keeps a field gives a saved line without hops a new id, and so a hop.',
+    rows: ['byContent', 'version=strict'],
+    changes: [[REACH, 'given === input.id', 'true']],
   },
   'stream-ends-early': {
     fault: 'A close ends `received$` while deliveries wait for the disk.',

@@ -135,12 +135,10 @@ function maySend(ledger: Ledger, message: Message, from: Phone, to: Phone, isFir
       // A follower may subscribe at any moment, and a new friend's backlog begins at the call of `meet` or `redeem`.
       (policy.tell === 'pals' && from.policies(tick).some(({ pals }) => pals?.includes(to))) ||
       (/mutuals|friends|pals/.test(policy.tell) && hasAdded(ledger, from, to.person, tick, until)));
-  // A slow agent ends its subscription only once its queue reaches the change.
-  const mayLag = isSlowAgent(setupAt(ledger, to)) && to.hasChangedTrust(message.atMs - SLOW_RUN_MS, message.atMs);
   return (
     from !== to &&
     from.policies(tick, until).some(tells) &&
-    to.policies(mayLag ? 0 : tick).some((policy) => admits(policy, 'hear', from.person, message))
+    to.policies(tick).some((policy) => admits(policy, 'hear', from.person, message))
   );
 }
 

@@ -264,6 +264,19 @@ const CASES: Readonly<Record<string, Case>> = {
     bob.rolledBackAt = ledger.tick();
     yield* [earlier, ledger.choose(bob, 'family', 'Cat', true)].map((choice) => lapse('choice-holds', bob, { choice }));
   },
+  *'held-refused'({ ledger, bob, cat, write, tell, lacks }) {
+    const [refused, second, valid] = [write(bob, 'line'), write(bob, 'line'), write(bob, 'line')];
+    for (const line of [refused, second]) bob.refused.set(line, ledger.tick());
+    tell(bob, 'held-spoilt');
+    yield* [refused, second, valid].map((line) => lacks(cat, line));
+  },
+  *'recent-again'({ ledger, ann, bob, cat, dan, write, lapse }) {
+    ann.sees(ledger.tick(), { ...ann.policy, tell: 'anybody' });
+    const message = write(ann, 'line');
+    for (const reader of [bob, cat]) reader.refused.set(message, ledger.tick());
+    yield* [cat, bob, dan].map((reader) => lapse('order', reader, { sender: ann, message }));
+    yield lapse('once', cat, { sender: ann, message });
+  },
   *'seeks-proxy'({ bob, show, lapse }) {
     for (const unconfirmed of [1, 2]) {
       show(bob, { status: { unconfirmed } });

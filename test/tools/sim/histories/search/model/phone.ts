@@ -116,7 +116,6 @@ export class Phone {
   /** The lines that its schema has refused, each with the start of that run. */
   readonly refused = new Map<Message, number>();
   readonly crashes: Crash[] = [];
-  readonly #trustChangesMs: number[] = [];
   /** The times in which its app ran with a connection, a working disk and one policy. */
   readonly #calms: { readonly fromMs: number; toMs: number }[] = [];
   readonly #policies: { readonly tick: number; readonly policy: Policy }[] = [];
@@ -161,15 +160,6 @@ export class Phone {
     const wasCalm = this.wasCalm(nowMs, Infinity);
     this.noteCalm(nowMs, false);
     this.noteCalm(nowMs, wasCalm);
-  }
-
-  changeTrust(nowMs: number): void {
-    this.#trustChangesMs.push(nowMs);
-    this.upset(nowMs);
-  }
-
-  hasChangedTrust(fromMs: number, toMs: number): boolean {
-    return this.#trustChangesMs.some((atMs) => atMs >= fromMs && atMs <= toMs);
   }
 
   wasCalm(fromMs: number, toMs: number): boolean {

@@ -4,7 +4,7 @@ import { SECOND } from '../history.ts';
 import { wasDurable } from './core-reach.ts';
 import type { Duty } from './gaps.ts';
 import type { Ledger, Message } from './ledger.ts';
-import { lists, type Phone, type Report } from './phone.ts';
+import type { Phone, Report } from './phone.ts';
 import { admits, type Way } from './reach.ts';
 import { reportsAbout } from './reports.ts';
 
@@ -23,12 +23,7 @@ export function lacksCount(duty: Duty, way: Way): boolean {
   const wasMissed = duty.ledger
     .phonesOf(friend)
     .some((phone) => reportsAbout(duty, phone, ['left-log'], message.by).length > 0);
-  // A block in the tick of the call can find the line still queued.
-  const mayBeQueued =
-    message.by.hasChangedTrust(message.atMs, message.atMs) &&
-    message.by.policies(message.tick).some((policy) => lists(policy, 'blocked', friend));
   return (
-    !mayBeQueued &&
     !hasArrived &&
     !wasMissed &&
     message.by.policies(message.tick).some((policy) => !admits(policy, 'tell', friend, message))

@@ -1,0 +1,86 @@
+/**
+ * Applies a change of trust while an agent's queue has yet to reach it. Only the agent ends a subscription, which a slow
+ * handler delays, and its exchange would go on sending and receiving meanwhile.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Exchange } from '../../exchange/exchange.ts';
+import type { AgentRunner } from '../agent/agent-runner.ts';
+import type { FriendsLookup, Standing } from '../host-port.ts';
+
+export interface TrustLagPort {
+  readonly our: PeerId;
+  readonly friends: FriendsLookup;
+  readonly runner: Pick<AgentRunner, 'isIdle' | 'enqueue'>;
+  readonly exchange: Pick<Exchange<unknown>, 'peers' | 'known' | 'sendHolds'>;
+  scheduleTurn(): void;
+}
+
+export class TrustLag {
+  readonly #port: TrustLagPort;
+  #config: unknown;
+  /** The changes that the agent may not have reached. */
+  #unseen = 0;
+  /** By `hear`, as of the latest change. */
+  #sources: ((peer: PeerId) => Standing) | undefined;
+
+  constructor(port: TrustLagPort) {
+    this.#port = port;
+  }
+
+  configured(config: unknown): void {
+    this.#config = config;
+    this.#sources = undefined;
+  }
+
+  /** @param only the one peer whose standing may have changed */
+  changed(only: PeerId | undefined): void {
+    this.#sources = undefined;
+    if (this.#config === undefined || this.#port.runner.isIdle) return;
+    this.#unseen += 1;
+    if (this.#unseen === 1) this.#followChanges();
+    if (this.#barsSubscriber(only)) this.#holdSending();
+  }
+
+  /** Whether `hear` or a block excludes a peer that the agent may not have left yet. */
+  barsSource(peer: PeerId): boolean {
+    if (this.#unseen === 0) return false;
+    this.#sources ??= this.#port.friends.standingsUnder(this.#config, 'hear');
+    return this.#sources(peer) !== 'owed';
+  }
+
+  /** Calls back once the agent has acted on the changes so far, or has stopped. */
+  afterChanges(done: () => void): void {
+    const { runner, our } = this.#port;
+    const after = (answer: () => void): void =>
+      runner.enqueue({ handler: 'barrier', overtakes: true, src: our, answer });
+    // The news of a change can be queued behind the first barrier.
+    after(() => after(done));
+  }
+
+  /** One barrier stands for many changes, which would otherwise fill the queue. */
+  #followChanges(): void {
+    const covered = this.#unseen;
+    this.afterChanges(() => {
+      this.#unseen -= covered;
+      if (this.#unseen > 0) this.#followChanges();
+    });
+  }
+
+  #barsSubscriber(only: PeerId | undefined): boolean {
+    const { exchange, friends } = this.#port;
+    const peers = only === undefined ? [...exchange.peers.all()] : [exchange.known(only)];
+    const subscribers = peers.flatMap((peer) => (peer?.isSubscriber === true ? (peer.id as PeerId) : []));
+    if (subscribers.length === 0) return false;
+    const standingOf = friends.standingsUnder(this.#config);
+    return subscribers.some((peer) => standingOf(peer) !== 'owed');
+  }
+
+  #holdSending(): void {
+    const { exchange } = this.#port;
+    exchange.sendHolds += 1;
+    this.afterChanges(() => {
+      exchange.sendHolds -= 1;
+      this.#port.scheduleTurn();
+    });
+  }
+}
