@@ -4,8 +4,9 @@
  */
 import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
 
-interface Delivery {
+export interface Delivery {
   readonly number: number;
+  readonly reach: number;
   /** Whether the app has been told that it may miss the rumor. */
   readonly isCounted: boolean;
 }
@@ -21,6 +22,10 @@ export class EvictedDeliveries {
 
   has(bytes: Uint8Array, idAt: number): boolean {
     return this.#byId.size > 0 && this.#byId.has(readHex(bytes, idAt, HALF_ID_BYTES));
+  }
+
+  get(id: Uint8Array): Delivery | undefined {
+    return this.#byId.size > 0 ? this.#byId.get(readHex(id, 0, HALF_ID_BYTES)) : undefined;
   }
 
   /** The app's cursor is on disk, and so the seen-set has the rumors up to it. */
