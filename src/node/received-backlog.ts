@@ -4,7 +4,7 @@
  */
 import type { Observable, Subscriber } from 'rxjs';
 import { Buffer } from '#platform';
-import type { Agent, AgentEvent, Mark, Report, Rumor, Trust } from '../base/agent.ts';
+import type { Agent, AgentEvent, Effect, Mark, Report, Rumor, Trust } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
 import { laggedEvent, missedEvent } from '../base/loss-events.ts';
 import { BoundedCounters, shouldReport } from '../base/util/bounded-counters.ts';
@@ -42,9 +42,12 @@ export class ReceivedBacklog {
   readonly #trust: Trust | undefined;
   /** `undefined` for an app that leaves nothing on disk, and in a group. */
   readonly #store: MetaStore | undefined;
-  /** The key of {@link #atRisk} on disk. The messages are only in RAM, so a crash leaves just their number. */
+  /** The key of {@link #savedCount}. The messages are only in RAM, so a crash leaves just their number. */
   readonly #key: string;
   #atRisk = 0;
+  /** The messages whose delivery waits for the disk. */
+  #writing = 0;
+  #savedCount = 0;
   readonly #unread = new BoundedCounters();
   #queue: UnreadQueue<Rumor> | undefined;
   #untilMs = Infinity;
@@ -75,6 +78,14 @@ export class ReceivedBacklog {
 
   started(): void {
     this.#untilMs = this.#clock.now() + BACKLOG_MS;
+  }
+
+  /** Counts a message in the write of its delivery, since a crash could come before the next write. */
+  noteWriting(effects: readonly Effect[], change: 1 | -1): void {
+    for (const one of effects)
+      if (one.type === 'report' && one.report.type === 'received' && needsReader(one.report.rumor))
+        this.#writing += change;
+    this.#setAtRisk(this.#atRisk);
   }
 
   /** Reports are sampled once the backlog has ended, since a node may only forward. */
@@ -123,13 +134,15 @@ export class ReceivedBacklog {
   }
 
   #setAtRisk(count: number): void {
-    if (count === this.#atRisk) return;
     this.#atRisk = count;
+    const total = this.#queue === undefined ? 0 : count + this.#writing;
+    if (total === this.#savedCount) return;
+    this.#savedCount = total;
     this.#save();
   }
 
   #save(): void {
-    this.#store?.writeMeta(this.#key, Buffer.from(this.#atRisk > 0 ? `${this.#atRisk}` : ''));
+    this.#store?.writeMeta(this.#key, Buffer.from(this.#savedCount > 0 ? `${this.#savedCount}` : ''));
   }
 
   #dropIfBlocked({ src, by }: Rumor): ReturnType<typeof dropIfBlocked> {

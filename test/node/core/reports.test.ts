@@ -4,7 +4,7 @@ import { catchError, concatMap, filter, map, of, pipe, retry, take } from 'rxjs'
 import * as z from 'zod';
 import { sentenceOf } from '../../../src/node/problems/sentences.ts';
 import type { Message, Operator } from '../../../src/wrapper/intercept/operator-types.ts';
-import { circleOf, lines, printed, type Person, type Scene } from './circle.ts';
+import { circleOf, lines, printed, type Disk, type Person, type Scene } from './circle.ts';
 
 const SHORT = { schema: z.string().max(5) };
 
@@ -86,6 +86,31 @@ describe('an app of `{}` that is killed before it has read `received$`', () => {
 
   test('gets `lagged` at its next start, and only then', async () => {
     expect(await restartedAfter((bob) => bob.kill())).toEqual(['crash-before-listener 3']);
+  });
+
+  test('counts a message in the write of its delivery', async () => {
+    const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'bare' }, bob: { listens: false } });
+    await bob.close();
+    await bob.start();
+    await circle.pass(1_000);
+    const { disk } = bob;
+    const states: Promise<Disk>[] = [];
+    disk.beforeWrite = () => states[states.push(disk.copy()) - 1];
+    await ann.say('unread');
+    await circle.pass(5_000);
+    // The first state is from before the acknowledgement, which Ann has by now.
+    const afterEachWrite = await Promise.all([...states.slice(1), disk.copy()]);
+    await bob.close();
+    const outcomes = [];
+    for (const state of afterEachWrite) {
+      bob.disk = state;
+      bob.heard.length = bob.events.length = 0;
+      await bob.start({ listens: true });
+      await circle.pass(5_000);
+      outcomes.push([...bob.heard, ...bob.told('lagged')].join());
+      await bob.close();
+    }
+    expect([...new Set(outcomes)]).toEqual(['unread', 'crash-before-listener 1']);
   });
 
   test('gets none after a close', async () => {

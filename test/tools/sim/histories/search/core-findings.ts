@@ -80,6 +80,16 @@ export const CORE_FINDINGS = {
   'loss-unprinted': found('prints', {}, at('Ann', 'say', { failWrite: 1 })),
   'unread-unreported': found('arrives', LATE_STREAM, ...WITH_BACKLOG, SOON),
   'unread-lost-at-crash': found('arrives', LATE_STREAM, ...WITH_BACKLOG, { ...SOON, killed: true }),
+  'unread-counted-late': {
+    ...found(
+      'arrives',
+      { pass: 'coin', ...LATE_STREAM, writeMsOfBob: 30 },
+      { do: 'visit', by: 'Bob' },
+      { do: 'say', by: 'Cat', count: 6, stays: true },
+      { ...SOON, killed: true },
+    ),
+    seed: 70_352,
+  },
   'unread-escapes-block': found('audience', LATE_STREAM, ...WITH_BACKLOG, {
     do: 'block',
     by: 'Bob',
@@ -171,6 +181,14 @@ export const CORE_FINDINGS = {
     { do: 'label', by: 'Bob', burst: 12, stays: true },
     leaves('Ann'),
   ),
+  'evicted-in-delivery-is-passed': {
+    ...found(
+      'once',
+      { pass: 'coin', formOfCat: 'handlers', handlerOfCat: 'slow', MAX_RUMORS: 64 },
+      { do: 'say', by: 'Ann', atOnce: 100 },
+    ),
+    seed: 71_752,
+  },
   'evicted-not-withdrawn': found(
     'once',
     { MAX_RUMORS: 64 },

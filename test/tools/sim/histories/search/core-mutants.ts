@@ -141,6 +141,11 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['late'],
     changes: [[BACKLOG, 'saved === undefined', 'true']],
   },
+  'unread-counted-late': {
+    fault: 'A line that waits for the first subscriber of `received$` is counted one write after its delivery.',
+    rows: ['late', 'writeMs'],
+    changes: [[BACKLOG, 'count + this.#writing', 'count']],
+  },
   'unread-escapes-block': {
     fault: 'The lines that wait for the first subscriber of `received$` escape a block.',
     rows: ['late', 'block'],
@@ -250,6 +255,11 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'stream-ends-early': {
     fault: 'A close ends `received$` while deliveries wait for the disk.',
     changes: [['runtime/host/agent/agent-runner.ts', 'this.#state.isWritingDelivery', 'false']],
+  },
+  'evicted-in-delivery-is-passed': {
+    fault: 'A proxy is passed a line that has left its log during the delivery, and takes it for new.',
+    rows: ['MAX_RUMORS', 'pass'],
+    changes: [[AGENT_RUMORS, 'this.#exchange.evictedDeliveries.get(start)?.reach', NOTHING]],
   },
   'evicted-not-withdrawn': {
     fault: 'A failed write withdraws only the lines that are still in the table.',
