@@ -81,6 +81,8 @@ function areConnected(ledger: Ledger, message: Message, from: Phone, to: Phone):
   return (
     [from, to].every((phone) => phone.wasCalm(fromMs, toMs)) &&
     tie?.name.endsWith('-up') === true &&
+    // A node that stops does not report the end of each tie.
+    !to.starts.some((tick) => tick > tie.tick && tick < message.tick) &&
     (tie.atMs ?? Infinity) <= fromMs &&
     policy !== undefined &&
     admits(policy, 'hear', from.person, message)
