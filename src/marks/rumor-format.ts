@@ -6,6 +6,7 @@
  * Two rumors have the same id if their topic, mark and payload are the same: test/rules.md#same-data.
  */
 import type { Mark } from '../base/agent.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
 import { concat } from '../base/util/concat.ts';
 import { primitives } from '../base/crypto/index.ts';
 import { HearsayError } from '../base/errors.ts';
@@ -118,4 +119,22 @@ function nameBytes(field: string, name: string): Uint8Array {
       value: name,
     });
   return encoder.encode(name);
+}
+
+/** Encodes a rumor for proxy passing: the remaining hops as a u8, then the rumor. */
+export function passedRumor(rumor: Uint8Array, hops: number): Uint8Array {
+  const bytes = new Uint8Array(1 + rumor.length);
+  bytes[0] = hops;
+  bytes.set(rumor, 1);
+  return bytes;
+}
+
+/** Parses the output of {@link passedRumor}. Never throws. */
+export function parsePassed(
+  data: unknown,
+  maxPayloadBytes: number,
+): { readonly hops: number; readonly rumor: WireRumor } | RumorFault {
+  if (!isBytes(data)) return 'not-bytes';
+  const rumor = parseRumor(data.subarray(1), maxPayloadBytes);
+  return typeof rumor === 'string' ? rumor : { hops: data[0]!, rumor };
 }

@@ -2,8 +2,7 @@ import { Buffer } from 'node:buffer';
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { isMark } from '../../src/marks/name-validation.ts';
-import { encodeRumor, parseRumor } from '../../src/marks/rumor-format.ts';
-import { parsePassed, passedRumor } from '../../src/wrapper/rumor/proxy-passing-format.ts';
+import { encodeRumor, parsePassed, parseRumor, passedRumor } from '../../src/marks/rumor-format.ts';
 
 const MAX = 100;
 const hex = (text: string): Uint8Array => new Uint8Array(Buffer.from(text.replaceAll(' ', ''), 'hex'));

@@ -5,8 +5,7 @@ import { HearsayError } from '../../src/base/errors.ts';
 import type { PeerId, RumorId } from '../../src/base/ids.ts';
 import { defineMarks, type Marks } from '../../src/marks/define-marks.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
-import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
-import { passedRumor } from '../../src/wrapper/rumor/proxy-passing-format.ts';
+import { encodeRumor, passedRumor, rumorId } from '../../src/marks/rumor-format.ts';
 import { withGossip, type GossipOptions } from '../../src/wrapper/with-gossip.ts';
 import { TestHost } from './test-host.ts';
 

@@ -3,10 +3,9 @@ import type { Bowl, Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { rulesOf, type MarkCodec } from '../../marks/define-marks.ts';
-import { DIRECT_POKE } from '../../marks/reserved-paths.ts';
+import { DIRECT_POKE, ITEM_POKES } from '../../marks/reserved-paths.ts';
 import type { Keyed, StaticSettings } from '../../wrapper/effects/route-effects.ts';
 import { fieldsMissing, type InnerAgent } from '../../wrapper/inner-agent.ts';
-import { ITEM_POKES } from './format/item-names.ts';
 import type { ItemRun } from './item-run.ts';
 
 let Run: typeof ItemRun | undefined;

@@ -14,11 +14,11 @@ import {
 } from '../../base/agent.ts';
 import { isOwnDevice } from '../../base/own-devices.ts';
 import { withSignature } from '../../marks/define-marks.ts';
-import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
+import { GOSSIP_RUMOR, RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import { FORBIDDEN } from '../core/hear-tell-enforcement.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
 import { bytesOf, type Body } from '../rumor/decode-body.ts';
-import { GOSSIP_RUMOR, passedRumor } from '../rumor/proxy-passing-format.ts';
+import { passedRumor } from '../../marks/rumor-format.ts';
 import { heldValue } from '../saved/held-rumor-format.ts';
 import {
   CONFIG_KEY,

@@ -8,8 +8,7 @@ import type { Walk } from '../core/held-rumors.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
 import type { RestoredRumor } from '../core/rumor-holder.ts';
 import { bytesOf, readBody, type Body, type Codecs } from '../rumor/decode-body.ts';
-import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
-import { parsePassed, passedRumor } from '../rumor/proxy-passing-format.ts';
+import { KNOWN_KINDS, parsePassed, passedRumor } from '../../marks/rumor-format.ts';
 import { HELD_KEYS } from './reserved-names.ts';
 
 export function heldValue({

@@ -6,7 +6,7 @@ import { concat } from '../../../src/base/util/concat.ts';
 import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { PriorityQueue } from '../../../src/extensions/items/core/priority-queue.ts';
 import { FINAL, parseHead, parseVersion, signHead } from '../../../src/extensions/items/format/item-format.ts';
-import { HEAD_POKE, ITEM_POKES } from '../../../src/extensions/items/format/item-names.ts';
+import { HEAD_POKE, ITEM_POKES } from '../../../src/marks/reserved-paths.ts';
 import {
   authorKeys,
   openReply,

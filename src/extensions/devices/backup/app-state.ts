@@ -12,7 +12,7 @@ import {
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { VERSION_SUFFIX } from '../../../marks/keyed-marks.ts';
 import { TOMBSTONE_RUMOR } from '../../items/format/item-names.ts';
-import { parsePassed } from '../../../wrapper/rumor/proxy-passing-format.ts';
+import { parsePassed } from '../../../marks/rumor-format.ts';
 import { packSeen, unpackSeen } from '../../../store/seen/id-record.ts';
 import type { EventChanges, Remembered, ValueChange, SavedAgent, Store } from '../../../store/store.ts';
 import { mayBeApp } from '../may-be-app.ts';

@@ -8,7 +8,6 @@ export const REPLY_RUMOR: Mark = '~reply';
 
 /** The marks of lasting pokes. */
 export { HEAD_POKE, OWN_POKE, REPLY_POKE };
-export const ITEM_POKES: readonly Mark[] = [HEAD_POKE, REPLY_POKE, OWN_POKE];
 /** The rumors that carry these pokes past an app without items. */
 export const RUMOR_OF_POKE: ReadonlyMap<Mark, Mark> = new Map([
   [HEAD_POKE, TOMBSTONE_RUMOR],

@@ -2,9 +2,8 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { Alarm } from '../../../base/util/alarm.ts';
 import { backoff } from '../../../base/util/backoff.ts';
-import { DIRECT_POKE } from '../../../marks/reserved-paths.ts';
+import { DIRECT_POKE, GOSSIP_RUMOR } from '../../../marks/reserved-paths.ts';
 import { MAX_LASTING_BYTES } from '../../../runtime/host/lasting/lasting-poke-table.ts';
-import { GOSSIP_RUMOR } from '../../../wrapper/rumor/proxy-passing-format.ts';
 import type { AttachedApp } from '../apps/attached-app.ts';
 import type { Audiences } from '../apps/audiences.ts';
 import { BODY_WIDTH } from '../writing/body-uploads.ts';

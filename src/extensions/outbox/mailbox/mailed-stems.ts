@@ -1,7 +1,7 @@
 /** The stems of proxy passing as mailed pokes. Each attempt is a poke of its own, so a retry erases the last body. */
 import type { StemsView } from '../../../base/stems.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import { GOSSIP_RUMOR } from '../../../wrapper/rumor/proxy-passing-format.ts';
+import { GOSSIP_RUMOR } from '../../../marks/reserved-paths.ts';
 import { RUMOR_LIFE_MS } from '../core/read-position.ts';
 import type { MailedPoke } from './mailed-poke.ts';
 

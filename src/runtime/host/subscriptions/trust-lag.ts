@@ -1,7 +1,8 @@
 /**
- * Applies a change of trust while an agent's queue has yet to reach it. Only the agent ends a subscription, which a slow
- * handler delays, and its exchange would go on sending and receiving meanwhile.
+ * Applies a change of trust while an agent's queue has yet to reach it. Only the agent ends a subscription, which a
+ * slow handler delays, and its exchange would go on sending and receiving meanwhile.
  */
+import type { ReadRumor } from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Exchange } from '../../exchange/exchange.ts';
 import type { AgentRunner } from '../agent/agent-runner.ts';
@@ -11,7 +12,7 @@ export interface TrustLagPort {
   readonly our: PeerId;
   readonly friends: FriendsLookup;
   readonly runner: Pick<AgentRunner, 'isIdle' | 'enqueue'>;
-  readonly exchange: Pick<Exchange<unknown>, 'peers' | 'known' | 'sendHolds'>;
+  readonly exchange: Pick<Exchange<ReadRumor>, 'peers' | 'known' | 'sendHolds'>;
   scheduleTurn(): void;
 }
 
