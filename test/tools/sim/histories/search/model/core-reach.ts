@@ -49,7 +49,7 @@ export function isOffered(ledger: Ledger, message: Message, reader: Phone): bool
     [...by.policies(tick, message.leftAt), by.policy].every(({ hops }) => hops > 0) &&
     admits(by.policy, 'tell', reader.person, message) &&
     admits(reader.policy, 'hear', by.person, message) &&
-    tieOf(reader, by, reader.policy, Infinity)?.name.endsWith('-up') === true
+    tieOf(reader, by, reader.policy, reader.startedAt, Infinity)?.name.endsWith('-up') === true
   );
 }
 
@@ -63,11 +63,14 @@ function hasBacklog({ settings }: Ledger, message: Message, from: Phone, to: Pho
   return from.policies(tick).every(isFriend) && logging.every(({ isVolatile }) => !isVolatile) && wasDurable(to, tick);
 }
 
-/** The last news of a link. One between strangers carries rumors only if the overlay has made them neighbours. */
-function tieOf(phone: Phone, other: Phone, { pals }: Policy, untilMs: number): Report | undefined {
+/**
+ * The last news of a link. One between strangers carries rumors only if the overlay has made them neighbours.
+ * @param startedAt the tick at which the run began. A node that stops does not report the end of each tie
+ */
+function tieOf(phone: Phone, other: Phone, { pals }: Policy, startedAt: number, untilMs: number): Report | undefined {
   const kind = pals?.includes(other) ? 'link' : 'neighbor';
   return phone.reports.findLast(
-    ({ name, peer, atMs = 0 }) => peer === other && name.startsWith(kind) && atMs <= untilMs,
+    ({ name, peer, tick, atMs = 0 }) => peer === other && tick > startedAt && name.startsWith(kind) && atMs <= untilMs,
   );
 }
 
@@ -77,12 +80,10 @@ function areConnected(ledger: Ledger, message: Message, from: Phone, to: Phone):
   const fromMs = message.atMs - SUBSCRIBED_MS - slowMs;
   const toMs = message.atMs + CROSSING_MS + slowMs + (ledger.settings.pass ? EMBARGO_MS : 0);
   const [policy] = to.policies(message.tick, message.tick);
-  const tie = policy && tieOf(to, from, policy, toMs);
+  const tie = policy && tieOf(to, from, policy, to.starts.findLast((tick) => tick < message.tick) ?? 0, toMs);
   return (
     [from, to].every((phone) => phone.wasCalm(fromMs, toMs)) &&
     tie?.name.endsWith('-up') === true &&
-    // A node that stops does not report the end of each tie.
-    !to.starts.some((tick) => tick > tie.tick && tick < message.tick) &&
     (tie.atMs ?? Infinity) <= fromMs &&
     policy !== undefined &&
     admits(policy, 'hear', from.person, message)

@@ -1,6 +1,6 @@
 /** The promises that hold at every moment: only at its audience, once, and in order.  */
 import { isSigned } from '../tables/core.ts';
-import { mayHaveLine, wasDurable } from './core-reach.ts';
+import { mayHaveLine, offers, wasDurable } from './core-reach.ts';
 import { excuseOfLapse, judgeLapse } from './lapses.ts';
 import type { Choice, Ledger, Message } from './ledger.ts';
 import { lists, type Phone, type Report } from './phone.ts';
@@ -73,9 +73,12 @@ const hasRestartedSince = (phone: Phone, tick: number): boolean =>
   phone.openedAt > tick || phone.reported(['store-failed'], tick) > 0;
 
 /** Those who can have brought a line. None if the node may have forgotten which, as after a restart. */
-function knownBringers({ settings, port, phones }: Ledger, reader: Phone, line: Message): readonly Phone[] {
+function knownBringers(ledger: Ledger, reader: Phone, line: Message): readonly Phone[] {
+  const { settings, port, phones } = ledger;
   const hadAt = line.holders.get(reader) ?? 0;
-  const earlier = [...line.holders].flatMap(([phone, tick]) => (tick < hadAt ? phone : []));
+  // An answer can be a further copy, with another id.
+  const mayAnswer = (phone: Phone): boolean => phone !== reader && offers(ledger, phone, line);
+  const earlier = [...line.holders].flatMap(([phone, tick]) => (tick < hadAt || mayAnswer(phone) ? phone : []));
   const hasRestarted = reader.openedAt > hadAt || reader.reported(['store-failed'], line.tick) > 0;
   const isKnown = !settings.pass && !hasRestarted && phones.every((phone) => wasDurable(phone, line.tick));
   return isKnown && earlier.every((phone) => phone.wasCalm(line.atMs, port.nowMs())) ? earlier : [];

@@ -1,9 +1,9 @@
 /** Holds the event `stranded` to its word: it counts what an author's device gives up, and prints no false alarm. */
 import { isQuietStranded } from '../../../../../../src/base/stranded-event.ts';
-import { SECOND } from '../history.ts';
+import { SECOND, type Person } from '../history.ts';
 import { wasDurable } from './core-reach.ts';
 import type { Duty } from './gaps.ts';
-import type { Ledger, Message } from './ledger.ts';
+import type { Choice, Ledger, Message } from './ledger.ts';
 import type { Phone, Report } from './phone.ts';
 import { admits, type Way } from './reach.ts';
 import { reportsAbout } from './reports.ts';
@@ -24,10 +24,19 @@ export function lacksCount(duty: Duty, way: Way): boolean {
     .phonesOf(friend)
     .some((phone) => reportsAbout(duty, phone, ['left-log'], message.by).length > 0);
   return (
+    !awaitsAnswer(duty, friend) &&
     !hasArrived &&
     !wasMissed &&
     message.by.policies(message.tick).some((policy) => !admits(policy, 'tell', friend, message))
   );
+}
+
+/** A line waits in the backlog of somebody who has yet to answer the author's `meet`, also after an earlier `part`. */
+function awaitsAnswer({ ledger: { choices }, message: { by, tick } }: Duty, friend: Person): boolean {
+  const last = (person: Person, whom: Person): Choice | undefined =>
+    choices.findLast((one) => one.list === 'friends' && one.by.person === person && one.whom === whom);
+  const [own, theirs] = [last(by.person, friend), last(friend, by.person)];
+  return own?.isOn === true && own.tick < tick && theirs?.isOn === false && theirs.tick < own.tick;
 }
 
 /** Whether the author's device has counted messages that miss the first friend on the way. */

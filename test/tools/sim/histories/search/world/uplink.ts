@@ -5,13 +5,17 @@ import {
   type Listening,
   type Transport,
 } from '../../../../../../src/transport/transport.ts';
+import { machine } from '../../machine/machine.ts';
 
 export class Uplink {
   /** Once this many more bytes have passed, in either direction, all further ones are lost. */
   leftBytes = Infinity;
   /** How much longer each sent message takes, on the connections from now on. */
   delayMs = 0;
+  /** The length of the last time offline. */
+  outageMs = 0;
   #isOffline = false;
+  #offlineSinceMs = 0;
   #current: Transport | undefined;
   readonly #inner: Transport;
   readonly #connections: Connection[] = [];
@@ -69,11 +73,13 @@ export class Uplink {
 
   goOffline(): void {
     this.#isOffline = true;
+    this.#offlineSinceMs = machine.time.nowMs;
     this.#reset();
   }
 
   mend(): void {
     if (this.leftBytes < 0) this.#reset();
+    if (this.#isOffline) this.outageMs = machine.time.nowMs - this.#offlineSinceMs;
     this.#isOffline = false;
     this.leftBytes = Infinity;
     this.delayMs = 0;

@@ -88,7 +88,7 @@ export class World {
       for (const other of devices.filter(
         ({ phone }) => mustLink(one.phone, phone) && !lackAddresses(ledger, one.phone, phone),
       ))
-        if (!(await this.until(() => one.node.peers.includes(other.id) || !other.isOn, MINUTE)))
+        if (!(await this.until(() => one.node.peers.includes(other.id) || !other.isOn, redialMs(one, other))))
           ledger.broke('links', `${one.name} and ${other.name} are online, and get no link`);
     for (const device of devices) {
       device.look();
@@ -104,4 +104,9 @@ export class World {
     const nameOf = (id: string): string => this.computers.find((one) => one.id === id)?.name ?? id.slice(0, 4);
     this.lines.push(`${(machine.time.nowMs / SECOND).toFixed(2)} ${text.replaceAll(/[0-9a-f]{32,}/g, nameOf)}`);
   }
+}
+
+/** The pause between two dials doubles while one of the devices is offline. */
+function redialMs(...ends: readonly Device[]): number {
+  return Math.max(MINUTE, ...ends.map(({ uplink }) => 2 * uplink.outageMs));
 }
