@@ -62,10 +62,13 @@ export interface Tab {
   startProfiler(): Promise<() => Promise<string>>;
   /** Cuts the browser off from the network, or connects it again. */
   setOffline(offline: boolean): Promise<void>;
-  /** Freezes the page, as a phone does to a hidden one, or thaws it. */
+  /** Freezes the page, as a phone does to a hidden one, and waits for its listeners of `freeze`. Or thaws it. */
   setFrozen(isFrozen: boolean): Promise<void>;
-  /** Stops the page's scripts without notice, as a breakpoint does, or lets them go on. */
-  setPaused(isPaused: boolean): Promise<void>;
+  /**
+   * Stops the page's scripts without notice, as a breakpoint does, or lets them go on.
+   * @param during names a function of the page that runs async work, such as `tab.use`. The page stops in that work.
+   */
+  setPaused(isPaused: boolean, during?: string): Promise<void>;
   /** Kills the page's process. */
   crash(): Promise<void>;
   /** Can be called twice. */
@@ -345,9 +348,16 @@ export async function openBrowser(
           downloadThroughput: -1,
           uploadThroughput: -1,
         })),
-      setFrozen: async (isFrozen) =>
-        void (await tell('Page.setWebLifecycleState', { state: isFrozen ? 'frozen' : 'active' })),
-      setPaused: async (isPaused) => {
+      setFrozen: async (isFrozen) => {
+        if (!isFrozen) return void (await tell('Page.setWebLifecycleState', { state: 'active' }));
+        // The browser answers before the page has heard of it. This listener runs after the page's own.
+        const { result } = (await tell('Runtime.evaluate', {
+          expression: `new Promise((end) => document.addEventListener('freeze', () => end(), { once: true }))`,
+        })) as unknown as { result: { objectId: string } };
+        await tell('Page.setWebLifecycleState', { state: 'frozen' });
+        await tell('Runtime.awaitPromise', { promiseObjectId: result.objectId });
+      },
+      setPaused: async (isPaused, during) => {
         if (!isPaused) return void (await tell('Debugger.disable'));
         const paused = new Promise<void>((resolve) =>
           events.add(
@@ -355,7 +365,8 @@ export async function openBrowser(
           ),
         );
         await tell('Debugger.enable');
-        await tell('Runtime.evaluate', { expression: 'setTimeout(() => { debugger; })' });
+        const stop = '() => new Promise((end) => setTimeout(() => { debugger; end(); }))';
+        await tell('Runtime.evaluate', { expression: during === undefined ? `(${stop})()` : `${during}(${stop})` });
         await paused;
       },
       crash: async () => void (await tell('Page.crash').catch(() => undefined)),

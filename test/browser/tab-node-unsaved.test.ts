@@ -25,7 +25,7 @@ suite.each(KINDS)('%s', (_title, kind) => {
     const setup = fresh();
     const [holder, page] = [await open(setup), await blank()];
     await write(holder, 'stored');
-    await holder.setPaused(true);
+    await holder.setPaused(true, 'tab.use');
     await reloadAfterEarly(page, setup, 'first');
     await reloadAfterEarly(page, setup, 'second');
     await holder.setPaused(false);
@@ -60,7 +60,7 @@ suite.each(KINDS)('%s', (_title, kind) => {
   test('a change that waits for the node survives its tab', async () => {
     const setup = fresh();
     const [page, holder] = [await open(setup), await open(setup)];
-    await holder.setPaused(true);
+    await holder.setPaused(true, 'tab.use');
     await page.run(() => add('waits'));
     await page.reload();
     await holder.setPaused(false);
@@ -84,7 +84,7 @@ suite.each(KINDS)('%s', (_title, kind) => {
     async (_state, isReady) => {
       const setup = fresh();
       const [sleeper, holder] = [await (isReady ? open(setup) : blank()), await open(setup)];
-      await holder.setPaused(true);
+      await holder.setPaused(true, 'tab.use');
       await sleeper.run((given) => (given && start(given), add('asleep'), hide()), !isReady && setup);
       await sleeper.setFrozen(true);
       await holder.setPaused(false);

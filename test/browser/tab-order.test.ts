@@ -237,7 +237,7 @@ suite('a tab that the node has not come to', () => {
           ),
         }),
     );
-    await holder.setPaused(true);
+    await holder.setPaused(true, 'use');
     await page.run(() => {
       void use(() => undefined);
       shop.say('secret');
@@ -249,7 +249,7 @@ suite('a tab that the node has not come to', () => {
 
   test.each(['is killed', 'wakes up'])('freezes with a waiting `use`, and %s: its action is not lost', async (end) => {
     const [page, holder] = [await open(end), await open(end)];
-    await holder.setPaused(true);
+    await holder.setPaused(true, 'use');
     await page.run((isKilled) => {
       void use(() => undefined);
       shop.say('secret');
@@ -280,7 +280,7 @@ suite('a tab that the node has not come to', () => {
     const [page, holder] = [await open(end), await open(end)];
     const bob = await friendOf(holder, 'family');
     await holder.run(() => online(1));
-    await holder.setPaused(true);
+    await holder.setPaused(true, 'use');
     await page.run(() => {
       shop.say('far');
       void app.configure({ hops: 1 });
