@@ -62,8 +62,9 @@ export class IndexedDbLevel {
   }
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    const store = this.#store('readonly');
-    return Promise.all(keys.map((key) => resultOf(store.get(ownBytes(key)) as IDBRequest<Uint8Array | undefined>)));
+    return this.#ask((store) =>
+      Promise.all(keys.map((key) => resultOf(store.get(ownBytes(key)) as IDBRequest<Uint8Array | undefined>))),
+    );
   }
 
   put(key: Uint8Array, value: Uint8Array): Promise<void> {
@@ -90,7 +91,7 @@ export class IndexedDbLevel {
 
   keys(range: Range): { all: () => Promise<Uint8Array[]> } {
     const within = keyRange(range);
-    return { all: async () => (within === undefined ? [] : keysIn(this.#store('readonly'), within, range.limit)) };
+    return { all: async () => (within === undefined ? [] : this.#ask((store) => keysIn(store, within, range.limit))) };
   }
 
   iterator(range: Range): IndexedDbIterator {
@@ -100,13 +101,23 @@ export class IndexedDbLevel {
   async #read(range: Range, count: number | undefined): Promise<Entry[]> {
     const within = keyRange(range);
     if (within === undefined) return [];
-    const store = this.#store('readonly');
-    if (range.reverse === true) return lastOf(store.openCursor(within, 'prev'), count ?? Infinity);
-    const [keys, values] = await Promise.all([
-      keysIn(store, within, count),
-      resultOf(store.getAll(within, count) as IDBRequest<Uint8Array[]>),
-    ]);
+    if (range.reverse === true) {
+      const last = (store: IDBObjectStore) => lastOf(store.openCursor(within, 'prev'), count ?? Infinity);
+      // A cursor cannot advance after a commit.
+      return count === 1 ? this.#ask(last) : last(this.#store('readonly'));
+    }
+    const [keys, values] = await this.#ask((store) =>
+      Promise.all([keysIn(store, within, count), resultOf(store.getAll(within, count) as IDBRequest<Uint8Array[]>)]),
+    );
     return keys.map((key, i) => [key, values[i]!]);
+  }
+
+  /** Commits before the results come. The open transaction of a frozen page would block the writes of other tabs. */
+  #ask<T>(request: (store: IDBObjectStore) => Promise<T>): Promise<T> {
+    const store = this.#store('readonly');
+    const result = request(store);
+    store.transaction.commit();
+    return result;
   }
 
   #store(mode: IDBTransactionMode): IDBObjectStore {

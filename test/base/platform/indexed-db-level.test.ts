@@ -18,6 +18,7 @@ test('whoever asks for keys does not get all values into memory: those of a film
     return request;
   };
   const store = {
+    transaction: { commit: (): void => undefined },
     getAllKeys: () => answer('keys', [Uint8Array.of(7).buffer]),
     getAll: () => answer('values', [Uint8Array.of(8)]),
   };
