@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { History } from '../history.ts';
+import { verdicts as verdictsOf } from './duties.ts';
 import { excuseFor } from './excuses.ts';
 import type { Duty } from './gaps.ts';
 import { excuseOfLapse } from './lapses.ts';
@@ -289,4 +290,30 @@ test.each(Object.entries(CASES))('the excuse %s covers its loss, and no neighbou
   const [covered, ...neighbours] = verdicts(sceneOf(SETTINGS[name] ?? {}));
   expect(covered).toBe(name);
   expect(neighbours).toEqual(neighbours.map(() => undefined));
+});
+
+test.each([
+  ['stranded', 'closed'],
+  ['operator-dropped', undefined],
+  ['failed', undefined],
+])('%s accounts for only as many unpublished lines as it counts', (name, code) => {
+  const { ledger, bob, tell } = sceneOf({ core: true, noOutbox: true });
+  bob.sees(ledger.tick(), { ...bob.policy, isVolatile: true });
+  const lines = [1, 2, 3].map(() => ledger.write(bob, { kind: 'line', mark: 'line' }));
+  tell(bob, name, { code, count: 2 });
+  const broken = verdictsOf(ledger).filter(({ promise }) => promise === 'accounted');
+  expect(broken.map(({ text }) => text)).toEqual([`${lines[2]?.name} is neither published nor reported`]);
+});
+
+test.each([
+  ['waits', [], 'barred'],
+  ['needs a count once its author blocks', ['Cat'], undefined],
+])('a line for somebody who has yet to answer a `meet` %s', (_, blockedPeople, excuse) => {
+  const { ledger, ann, bob, cat, dan, write, lacks } = sceneOf({});
+  ledger.choose(cat, 'friends', 'Bob', false);
+  ledger.choose(bob, 'friends', 'Cat', true);
+  bob.sees(ledger.tick(), { ...bob.policy, tell: 'mutuals', mutuals: [ann, dan] });
+  const line = write(bob, 'line');
+  bob.sees(ledger.tick(), { ...bob.policy, blocked: [cat].filter(({ person }) => blockedPeople.includes(person)) });
+  expect(lacks(cat, line)).toBe(excuse);
 });

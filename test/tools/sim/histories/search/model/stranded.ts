@@ -4,7 +4,7 @@ import { SECOND, type Person } from '../history.ts';
 import { wasDurable } from './core-reach.ts';
 import type { Duty } from './gaps.ts';
 import type { Choice, Ledger, Message } from './ledger.ts';
-import type { Phone, Report } from './phone.ts';
+import type { Phone, Policy, Report } from './phone.ts';
 import { admits, type Way } from './reach.ts';
 import { reportsAbout } from './reports.ts';
 
@@ -31,12 +31,16 @@ export function lacksCount(duty: Duty, way: Way): boolean {
   );
 }
 
-/** A line waits in the backlog of somebody who has yet to answer the author's `meet`, also after an earlier `part`. */
-function awaitsAnswer({ ledger: { choices }, message: { by, tick } }: Duty, friend: Person): boolean {
+/** A line waits in the backlog of somebody who has yet to answer the author's `meet`, unless something else bars it. */
+function awaitsAnswer({ ledger, message }: Duty, friend: Person): boolean {
+  const { by, tick } = message;
   const last = (person: Person, whom: Person): Choice | undefined =>
-    choices.findLast((one) => one.list === 'friends' && one.by.person === person && one.whom === whom);
+    ledger.choices.findLast((one) => one.list === 'friends' && one.by.person === person && one.whom === whom);
   const [own, theirs] = [last(by.person, friend), last(friend, by.person)];
-  return own?.isOn === true && own.tick < tick && theirs?.isOn === false && theirs.tick < own.tick;
+  const isUnanswered = own?.isOn === true && own.tick < tick && theirs?.isOn === false && theirs.tick < own.tick;
+  const admitsOnceMutual = (policy: Policy): boolean =>
+    admits({ ...policy, mutuals: policy.friends }, 'tell', friend, message);
+  return isUnanswered && by.policies(tick).every(admitsOnceMutual);
 }
 
 /** Whether the author's device has counted messages that miss the first friend on the way. */
