@@ -3,11 +3,13 @@ import { describe, expect, test } from '@jest/globals';
 import { bufferCount, concatMap, identity, mergeAll, pipe, Subject, zipWith, map } from 'rxjs';
 import { defineMarks, handlers, withGossip, type Agent, type PeerId } from '../../../src/index.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
+import { MAX_WAITING } from '../../../src/wrapper/intercept/pipeline.ts';
 import { circleOf } from '../../node/core/circle.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
 import { NOTE, only, Table, type Note } from './table.ts';
 
 const inPairs = pipe(bufferCount<Message>(2), mergeAll());
+const LONG_BURST = Array.from({ length: MAX_WAITING + 20 }, (_, at) => `line ${at}`);
 const rebuilding = (wait: Promise<unknown>) =>
   concatMap(({ mark, data }: Message) => wait.then(() => ({ mark, data })));
 
@@ -88,6 +90,18 @@ describe('an `audience` that reads the selected chat', () => {
     }
     expect([ann.got, cat.got]).toEqual([['hello'], ['hello']]);
     expect(named(bot, 'failed')).toMatchObject([{ error: { value: 'readers-changed' } }]);
+  });
+
+  test('refuses every rebuilt message of a long burst', async () => {
+    const { table, bot, ann, cat, chat, marks } = await withSelection();
+    const { opened, open } = gate();
+    await table.replace(bot, withGossip({}, { marks, outgoing: rebuilding(opened) } as never));
+    chat.selected = ann.id;
+    await table.after(...LONG_BURST.map((text) => bot.app.publish('note', { text })));
+    chat.selected = cat.id;
+    open();
+    await table.after();
+    expect([ann.got, cat.got, named(bot, 'failed').length]).toEqual([[], [], LONG_BURST.length]);
   });
 });
 

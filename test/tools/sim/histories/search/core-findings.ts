@@ -174,6 +174,11 @@ export const CORE_FINDINGS = {
     { do: 'say', by: 'Ann' },
     { do: 'setHops', by: 'Ann' },
   ),
+  'long-burst-readdressed': found(
+    'audience',
+    { graph: 'triangle', addressed: 'lines', outgoingOfAnn: 'rebuilds' },
+    { do: 'say', by: 'Ann', burst: 40, count: 70 },
+  ),
   'stream-ends-early': found(
     'arrives',
     { formOfAnn: 'stream' },

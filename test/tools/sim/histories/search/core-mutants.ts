@@ -193,6 +193,11 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['addressed', 'outgoing=rebuilds'],
     changes: [['wrapper/intercept/interception.ts', 'refuseIfReaddressed(effect, twin)', NOTHING]],
   },
+  'long-burst-readdressed': {
+    fault: 'The first lines of a long burst that `outgoing` rebuilds get the readers of that later moment.',
+    rows: ['addressed', 'outgoing=rebuilds'],
+    changes: [['wrapper/intercept/pipeline.ts', 'this.#byData.get(data as object)', NOTHING]],
+  },
   'answer-takes-own-label': {
     fault: "An answer passes a line for its author's family on to the forwarder's family.",
     rows: ['addressed'],
