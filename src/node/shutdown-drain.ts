@@ -84,7 +84,7 @@ export class ShutdownDrain {
     await this.#saveConfirmations(apps);
   }
 
-  /** Completes the apps' Observables, once `received$` has emitted the deliveries that wait for the disk. */
+  /** Completes the apps' Observables, once they have told of the deliveries that wait for the disk. */
   async endStreams(apps: readonly RunningApp[]): Promise<void> {
     const deliveries = apps.flatMap((app) => app.endDeliveries() ?? []);
     if (deliveries.length > 0) await this.atMost((done) => void Promise.all(deliveries).then(done));

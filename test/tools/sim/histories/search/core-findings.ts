@@ -179,6 +179,16 @@ export const CORE_FINDINGS = {
     { graph: 'triangle', addressed: 'lines', outgoingOfAnn: 'rebuilds' },
     { do: 'say', by: 'Ann', burst: 40, count: 70 },
   ),
+  'last-delivery-unreported': {
+    ...found(
+      'arrives',
+      { incomingOfCat: 'delays' },
+      { do: 'say', by: 'Cat', offline: true },
+      { do: 'say', by: 'Bob', stays: true },
+      leaves('Cat'),
+    ),
+    seed: 110_320,
+  },
   'stream-ends-early': found(
     'arrives',
     { formOfAnn: 'stream' },

@@ -198,6 +198,11 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['addressed', 'outgoing=rebuilds'],
     changes: [['wrapper/intercept/pipeline.ts', 'this.#byData.get(data as object)', NOTHING]],
   },
+  'last-delivery-unreported': {
+    fault: 'A close ends `events$` while the report of a line that `incoming` has cut off waits for its write.',
+    rows: ['incoming=delays'],
+    changes: [['node/running-app.ts', '(this.backlog ?? this.#flushing)', 'this.backlog']],
+  },
   'answer-takes-own-label': {
     fault: "An answer passes a line for its author's family on to the forwarder's family.",
     rows: ['addressed'],
