@@ -44,7 +44,8 @@ export const CORE_EXCUSES = {
       const countsOlder = (one: Report): boolean =>
         new Set(counted.get(one)).add(message).size <= one.count - (one.lines?.length ?? 0);
       if (reports.some(({ lines }) => lines?.includes(message.number))) return true;
-      return message.holders.has(reader) && reports.find(countsOlder);
+      // A node without a log leaves no trace of what it has had.
+      return (message.holders.has(reader) || !wasDurable(reader, message.tick)) && reports.find(countsOlder);
     },
   },
   unheard: {
