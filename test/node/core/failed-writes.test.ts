@@ -4,7 +4,7 @@ import { concatMap } from 'rxjs';
 import { save, wait, type Bowl, type Message } from '../../../src/index.ts';
 import { TurnScheduler } from '../../../src/runtime/host/turn-scheduler.ts';
 import { turn } from '../../support/until.ts';
-import { circleOf, lines, printed, type Disk, type Person, type Program, type Scene } from './circle.ts';
+import { circleOf, lines, OPEN, printed, type Disk, type Person, type Program, type Scene } from './circle.ts';
 
 const savedLines = ({ saved }: Bowl) => (saved.get('lines') ?? []) as string[];
 const append = (text: string, bowl: Bowl) => save('lines', [...savedLines(bowl), text]);
@@ -248,5 +248,34 @@ describe('a disk that stays full for a minute', () => {
       await circle.pass(6_000);
     }
     expect(printed).toEqual([expect.stringMatching(/`store-failed`.*disk is full.*repeat the calls/)]);
+  });
+});
+
+describe('a stranger who connects while a change of blocks waits for a write that fails', () => {
+  async function afterFailed(change: 'block' | 'unblock') {
+    const { circle, ann, bob }: Scene = await circleOf('bob~ann', { all: OPEN });
+    if (change === 'unblock') await circle.until(ann.node.pals.block(bob.id));
+    await bob.close();
+    ann.disk.beforeWrite = async () => {
+      ann.disk.beforeWrite = undefined;
+      await circle.nap(5_000);
+      throw new Error('No space left on device');
+    };
+    const failure = ann.node.pals[change](bob.id).catch(({ code }: { code: string }) => code);
+    await bob.start();
+    expect(await circle.until(failure)).toBe('HEARSAY_STORE_FAILED');
+    await circle.pass(30_000);
+    await Promise.all([ann.say('of Ann'), bob.say('of Bob')]);
+    await circle.pass(30_000);
+    printed.length = 0;
+    return { blocked: ann.node.pals.blocked().length, heard: [...ann.heard, ...bob.heard] };
+  }
+
+  test('is heard and told after a failed block', async () => {
+    expect(await afterFailed('block')).toEqual({ blocked: 0, heard: ['of Bob', 'of Ann'] });
+  });
+
+  test('stays shut out after a failed unblock', async () => {
+    expect(await afterFailed('unblock')).toEqual({ blocked: 1, heard: [] });
   });
 });
