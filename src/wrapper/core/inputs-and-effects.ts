@@ -94,6 +94,8 @@ export type Input<Body> =
       readonly verdict: Verdict;
       readonly bytes: number;
       readonly body: Body;
+      /** The agent has had it, as a proxy or as its author, perhaps in a version that could read it. */
+      readonly had?: boolean;
     }
   /** A peer asks this node to be the proxy for a rumor. */
   | {

@@ -68,3 +68,16 @@ test('under `durable: false`, an author does not get the messages that her own n
   await circle.pass(120_000);
   expect([ann.heard, bob.heard.toSorted()]).toEqual([[], lines(20).toSorted()]);
 });
+
+test('a proxy does not get its messages again after a version that lacked their mark', async () => {
+  const all = { ...PASSING, marks: { poll: { schema: String } } };
+  const { circle, ann, bob } = await circleOf('ann-bob bob-cat cat-ann', { all });
+  const holding = new Promise<void>((resolve) => bob.app.received$.subscribe(() => resolve()));
+  await circle.until(Promise.all([holding, ...lines(20).map((text) => ann.app.publish('poll', text))]));
+  for (const marks of [{}, all.marks]) {
+    await bob.close();
+    await bob.start({ marks });
+    await circle.pass(120_000);
+  }
+  expect(sorted(bob.heard)).toEqual(sorted(lines(20)));
+});
