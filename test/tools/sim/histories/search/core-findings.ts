@@ -189,6 +189,25 @@ export const CORE_FINDINGS = {
     ),
     seed: 110_320,
   },
+  'failed-block-stays': {
+    ...found(
+      'arrives',
+      { open: true },
+      { do: 'block', by: 'Bob' },
+      { do: 'block', by: 'Dan' },
+      at('Ann', 'block', { whom: 'Cat', offline: true, briefMs: 300, failWrite: 1 }),
+    ),
+    seed: 121_853,
+  },
+  'had-line-quarantined': {
+    ...found(
+      'once',
+      { graph: 'triangle', pass: 'coin' },
+      { do: 'say', by: 'Bob', count: 6, extra: true, briefMs: 1_500 },
+      { do: 'update', by: 'Ann' },
+    ),
+    seed: 122_473,
+  },
   'stream-ends-early': found(
     'arrives',
     { formOfAnn: 'stream' },

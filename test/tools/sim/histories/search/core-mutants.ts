@@ -203,6 +203,16 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['incoming=delays'],
     changes: [['node/running-app.ts', '(this.backlog ?? this.#flushing)', 'this.backlog']],
   },
+  'failed-block-stays': {
+    fault: 'An app goes on barring a stranger whose block could not be written.',
+    rows: ['open', 'failWrite'],
+    changes: [['node/node-core.ts', 'this.#host.after(PALS, () => this.#host.trustChanged())', NOTHING]],
+  },
+  'had-line-quarantined': {
+    fault: 'A proxy sets aside a line that it has handled, if an update has dropped the mark, and gets it again later.',
+    rows: ['pass=coin', 'update'],
+    changes: [['wrapper/core/rumor-routing-decisions.ts', 'had === true', 'false']],
+  },
   'answer-takes-own-label': {
     fault: "An answer passes a line for its author's family on to the forwarder's family.",
     rows: ['addressed'],

@@ -5,7 +5,7 @@ import { MIN_APART_BYTES } from './circumstances.ts';
 import { offers, wasDurable } from './core-reach.ts';
 import { mayApply, type Classified } from './excuse-classes.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
-import type { Phone, Policy } from './phone.ts';
+import type { Phone, Policy, Report } from './phone.ts';
 import { isOneOf, wasSwept, type Cause } from './reports.ts';
 
 interface Lapse extends Violation {
@@ -163,8 +163,12 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     applies(_, { phone, sender, message }) {
       if (sender === undefined || message === undefined) return false;
       const lacksBacklog = ({ tell, friends }: Policy): boolean => tell === 'anybody' && !friends.includes(phone);
+      const handsBack = ({ name, lines = [] }: Report): boolean =>
+        name === 'operator-dropped' && lines.includes(message.number);
       const hasRefused =
-        phone.refused.has(message) || phone.policies(message.tick).some(({ blocked }) => blocked.includes(sender));
+        phone.refused.has(message) ||
+        (!wasDurable(phone, message.tick) && phone.reports.some(handsBack)) ||
+        phone.policies(message.tick).some(({ blocked }) => blocked.includes(sender));
       return hasRefused && sender.policies(message.tick).some(lacksBacklog);
     },
   },
