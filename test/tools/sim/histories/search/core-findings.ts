@@ -208,6 +208,12 @@ export const CORE_FINDINGS = {
     ),
     seed: 122_473,
   },
+  'deliveries-stay-unwritten': found(
+    'arrives',
+    { durableOfCat: false, MAX_RUMORS: 64 },
+    { do: 'say', by: 'Bob', stays: true, atOnce: 100 },
+    { do: 'visit', by: 'Cat', killed: true },
+  ),
   'stream-ends-early': found(
     'arrives',
     { formOfAnn: 'stream' },

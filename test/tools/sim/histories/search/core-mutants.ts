@@ -213,6 +213,11 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['pass=coin', 'update'],
     changes: [['wrapper/core/rumor-routing-decisions.ts', 'had === true', 'false']],
   },
+  'deliveries-stay-unwritten': {
+    fault: 'Under `durable: false`, the effects of the last deliveries wait for a turn that does not come.',
+    rows: ['MAX_RUMORS'],
+    changes: [[AGENT_RUMORS, '!this.delaysWrite', '(this.#port.keepsRumors && !this.delaysWrite)']],
+  },
   'answer-takes-own-label': {
     fault: "An answer passes a line for its author's family on to the forwarder's family.",
     rows: ['addressed'],

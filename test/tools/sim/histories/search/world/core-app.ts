@@ -48,6 +48,8 @@ export class CoreApp {
     onLine: (line: Line, { src }: { src: string }) => this.#handle(line, src),
   };
   readonly #calls = new Map<Message, number>();
+  /** The lines that `received$` has shown for the first time, and that wait for the emitter's listener. */
+  readonly #held = new Set<Message>();
   readonly #subscribers = new Set<PeerId>();
   #slowCalls = 0;
   #isEmitting = false;
@@ -94,6 +96,8 @@ export class CoreApp {
         if (!isRunning() || mark === 'gossip-unknown') return;
         const message = this.#messageOf(data as Line);
         if (form === 'stream') this.#listen(data as Line, src);
+        if (form === 'emitter' && !this.#calls.has(message) && !device.received.has(message.number))
+          this.#held.add(message);
         this.delayed.delete(message);
         device.received.add(message.number);
       });
@@ -191,7 +195,8 @@ export class CoreApp {
     this.#calls.set(message, repeats + 1);
     if (core === this && phone.policy.blocked.length > 0) this.#device.glance();
     if (core === this) checkHandling(world.ledger, phone, message, world.phoneOf(src), repeats > disk.outages);
-    const isAgain = isSaved ?? (received.has(message.number) && phone.handled.has(message));
+    const isAgain =
+      isSaved ?? (!this.#held.delete(message) && received.has(message.number) && phone.handled.has(message));
     return () => this.#listener.heard(message.number, src, isAgain);
   }
 
