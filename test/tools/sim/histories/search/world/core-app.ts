@@ -53,6 +53,7 @@ export class CoreApp {
   readonly #subscribers = new Set<PeerId>();
   #slowCalls = 0;
   #isEmitting = false;
+  #hasClosed = false;
 
   constructor(device: Device, setup: Setup, listener: Listener) {
     const { world, phone, version } = device;
@@ -105,6 +106,7 @@ export class CoreApp {
     else read();
     if (late && form === 'emitter') setTimeout(() => this.#addListeners(), SLOW_MS);
     app.published$.subscribe(({ data }) => isRunning() && noteLeft(device, this.#messageOf(data as Line)));
+    app.published$.subscribe({ complete: () => (this.#hasClosed = true) });
     if (greets) app.status$.subscribe(({ online }) => isRunning() && greet(device, online));
   }
 
@@ -180,7 +182,8 @@ export class CoreApp {
     if (handler !== 'slow' || this.#slowCalls >= SLOW_CALLS) return void this.#listen(line, src, isSaved);
     this.#slowCalls += 1;
     const end = this.#begin(line, src, isSaved);
-    return later().then(end);
+    // An agent's work is its effects, which a close that has stopped waiting drops.
+    return later().then(() => (this.#hasClosed && isAgent(this.#setup) ? undefined : end()));
   }
 
   #listen(line: Line, src: string, isSaved?: boolean): void {
