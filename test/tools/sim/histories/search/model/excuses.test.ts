@@ -306,14 +306,14 @@ test.each([
 });
 
 test.each([
-  ['waits', [], 'barred'],
-  ['needs a count once its author blocks', ['Cat'], undefined],
-])('a line for somebody who has yet to answer a `meet` %s', (_, blockedPeople, excuse) => {
+  ['waits', false, 'barred'],
+  ['needs a count once its author blocks', true, undefined],
+])('a line for somebody who has yet to answer a `meet` %s', (_, isBlocked, excuse) => {
   const { ledger, ann, bob, cat, dan, write, lacks } = sceneOf({});
   ledger.choose(cat, 'friends', 'Bob', false);
   ledger.choose(bob, 'friends', 'Cat', true);
   bob.sees(ledger.tick(), { ...bob.policy, tell: 'mutuals', mutuals: [ann, dan] });
   const line = write(bob, 'line');
-  bob.sees(ledger.tick(), { ...bob.policy, blocked: [cat].filter(({ person }) => blockedPeople.includes(person)) });
+  bob.sees(ledger.tick(), { ...bob.policy, blocked: isBlocked ? [cat] : [] });
   expect(lacks(cat, line)).toBe(excuse);
 });
