@@ -17,6 +17,9 @@
  *        Cursor: the position as an f64, then the pal's peer id
  *        Number: the sequence number as an f64, then the rumor's arrival time: u32 seconds and u16 milliseconds
  *
+ * Peers reuse columns. So a Cursor entry without a peer id precedes a pal's first one: its position is minus the number
+ * of the last rumor before that pal got the column. Earlier releases take it for the end of nobody's subscription.
+ *
  * A checkpoint, a snapshot of the rumor table (checkpoint.ts), is saved as the body of an Offer entry for the id 0,
  * with the flag {@link IS_CHECKPOINT} in place of the hops. No rumor has that id, so a release that does not know
  * checkpoints skips the entry. A checkpoint is always the first entry of its part.
@@ -143,6 +146,11 @@ export class JournalEntries {
     for (let i = 0; i < peer.length; i += 1) this.#bytes[at + ENTRY_BYTES + i] = peer.charCodeAt(i);
   }
 
+  /** Appends that the column has gone to a new peer after the rumor with this number, which is at least 1. */
+  reassigned(column: number, number: number): void {
+    this.cursor('', column, -number);
+  }
+
   #head(
     kind: number,
     hops: number,
@@ -242,6 +250,8 @@ export interface EntryReader {
   /** The rumors with these numbers, which earlier entries have, are for these people. */
   readers(readers: readonly string[], numbers: readonly number[]): void;
   cursor(peer: string, column: number, number: number): void;
+  /** The rumors up to this number are not from the peer who has the column now. */
+  reassigned(column: number, number: number): void;
 }
 
 /** Decodes a buffer of journal entries that {@link JournalEntries} made, and calls `reader` for each entry. */
@@ -271,6 +281,8 @@ export function readEntries(part: Uint8Array, reader: EntryReader): void {
         view.getUint16(at + SOURCE_AT, true) === 1,
         length < TIME_BYTES ? undefined : view.getUint16(at + ENTRY_BYTES + SECOND_BYTES, true),
       );
+    else if (length === 0)
+      reader.reassigned(view.getUint16(at + SOURCE_AT, true), -view.getFloat64(at + NUMBER_AT, true));
     else
       reader.cursor(
         String.fromCharCode(...part.subarray(at + ENTRY_BYTES, next)),

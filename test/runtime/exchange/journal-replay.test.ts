@@ -48,3 +48,28 @@ test.each([
   ann.restart();
   expect([5_199, 5_200, 5_399, 5_400].map((atMs) => ann.exchange.parts.log.rumors.lastUntil(atMs))).toEqual(expected);
 });
+
+test.each([
+  ['a stranger has left', false, false],
+  ['a stranger has left at a restart', false, true],
+  ['a pal was dropped', true, false],
+])('a restart does not credit a new pal with the rumors of her column from before %s', (_, isPal, restarts) => {
+  const [ann, bob, cat] = [new TestPeer('ann'), new TestPeer('bob'), new TestPeer('cat')];
+  bob.link(ann, { isPal });
+  ann.publish('of ann');
+  settle(ann, bob);
+  const { column } = bob.peerOf(ann);
+  if (restarts) bob.restart();
+  bob.cut(ann);
+  bob.exchange.setPal('ann', false);
+  bob.link(cat);
+  expect(bob.peerOf(cat).column).toBe(column);
+  // This rumor precedes Cat's first cursor in the journal.
+  cat.publish('of cat');
+  settle(cat, bob);
+
+  bob.restart();
+  const { peers, log } = bob.exchange.parts;
+  const senders = [1, 2].map((number) => peers.senderOf(log.rumors.source[log.rumors.slotOf(number)] ?? 0)?.id);
+  expect(senders).toEqual([undefined, 'cat']);
+});

@@ -42,7 +42,15 @@ test('a release that skips the readers finds a rumor that stays', () => {
   const rumor = (_record: unknown, _at: number, reach: number, _source: number, stays: boolean): void =>
     void found.push({ reach, stays });
   for (const { part } of bot.disk)
-    readEntries(part, { rumor, skipped: skip, number: skip, extended: skip, cursor: skip, readers: skip });
+    readEntries(part, {
+      rumor,
+      skipped: skip,
+      number: skip,
+      extended: skip,
+      cursor: skip,
+      reassigned: skip,
+      readers: skip,
+    });
   expect(found).toEqual([{ reach: 0, stays: true }]);
 });
 
