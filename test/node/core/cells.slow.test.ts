@@ -314,6 +314,23 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     expect([await settled(scene), ann.told('store-failed')]).toEqual([[['published'], ['published']], ['1']]);
   },
 
+  async "The write of the sender's block fails"() {
+    for (const isConnected of [true, false]) {
+      const scene = await inLine();
+      const { circle, ann, bob } = scene;
+      if (isConnected) circle.network.memory.stall(bob.host);
+      else await bob.close();
+      await ann.say('waiting');
+      ann.disk.isFull = true;
+      await expect(circle.until(ann.node.pals.block(bob.id))).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+      ann.disk.isFull = false;
+      if (isConnected) await bob.kill();
+      await bob.start();
+      const fate = [await heardInTheEnd(scene), ann.told('stranded')];
+      expect(fate).toEqual(isConnected ? [[], ['blocked 1']] : [['waiting'], []]);
+    }
+  },
+
   async 'The reader or the forwarder cannot write the message'() {
     const scene = await inLine();
     scene.bob.disk.isFull = true;
@@ -422,6 +439,14 @@ describe.each(byReader)('%s', (title = '', ...cells) => {
 });
 
 test.each(atEitherEnd)('%s: %s', (title = '') => AT_EITHER_END[title]!());
+
+test('a message that is too large is reported, also after others of that friend for which `accept` has thrown', async () => {
+  const accept = ({ data }: Message) => (failAt(data as string), true);
+  const scene = await inLine({ accept, limits: { maxPayloadBytes: 2_000 } });
+  await scene.ann.say(['bad', 'bad', 'large'.padEnd(5_000)]);
+  await settled(scene);
+  expect(scene.bob.named('bad-rumor').map(({ reason }) => reason)).toEqual(['failed', 'failed', 'too-large']);
+});
 
 test("a topic's member learns what a neighbour's log has dropped", async () => {
   const { circle, ann, bob } = await circleOf('bob~ann');

@@ -214,6 +214,23 @@ export const CORE_FINDINGS = {
     { do: 'say', by: 'Bob', stays: true, atOnce: 100 },
     { do: 'visit', by: 'Cat', killed: true },
   ),
+  'column-keeps-sender': {
+    ...found(
+      'audience',
+      { oneWay: 'Bob drops Ann', handlerOfBob: 'slow' },
+      { do: 'block', by: 'Bob', stays: true },
+      { do: 'say', by: 'Ann', burst: 40 },
+      { do: 'update', by: 'Bob' },
+      { do: 'block', by: 'Bob' },
+    ),
+    seed: 152_498,
+  },
+  'bad-rumor-hides-reason': found(
+    'arrives',
+    { acceptOfCat: 'throws', maxPayloadBytes: 24_576 },
+    { do: 'say', by: 'Bob', count: 6 },
+    { do: 'say', by: 'Bob', bytes: 25_000 },
+  ),
   'stream-ends-early': found(
     'arrives',
     { formOfAnn: 'stream' },

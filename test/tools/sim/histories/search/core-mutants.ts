@@ -277,6 +277,16 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['byContent', 'version=strict'],
     changes: [[REACH, 'given === input.id', 'true']],
   },
+  'column-keeps-sender': {
+    fault: "After a restart, a stranger's waiting lines come from the friend who has got that column since.",
+    rows: ['handler=slow'],
+    changes: [['runtime/exchange/exchange.ts', 'peer.addedAfter > 0', 'false']],
+  },
+  'bad-rumor-hides-reason': {
+    fault: "A line that is too large is not reported after others that a friend's link has brought in vain.",
+    rows: ['maxPayloadBytes', 'accept=throws'],
+    changes: [['node/running-app.ts', "name === 'bad-rumor'", 'false']],
+  },
   'stream-ends-early': {
     fault: 'A close ends `received$` while deliveries wait for the disk.',
     changes: [['runtime/host/agent/agent-runner.ts', 'this.#state.isWritingDelivery', 'false']],

@@ -27,6 +27,15 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'visit', by: 'Bob' },
     ],
   },
+  'a block whose write fails counts the delayed line that it has taken from a backlog': {
+    seed: 150394,
+    settings: { core: true, noOutbox: true, asleep: true, pass: 'coin' },
+    steps: [
+      { do: 'say', by: 'Bob', stays: true },
+      { do: 'say', by: 'Ann', offline: true, briefMs: 60, burst: 3 },
+      { do: 'block', by: 'Ann', failWrite: 1 },
+    ],
+  },
   'a failed write of the friend list ends no backlog of a friend who stays': {
     seed: 30192,
     settings: { core: true, noOutbox: true, graph: 'triangle' },

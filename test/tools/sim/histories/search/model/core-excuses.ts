@@ -84,6 +84,24 @@ export const CORE_EXCUSES = {
       duty.message.by.refused.has(duty.message) &&
       unspent(duty, reportsOn(duty.message, duty.message.by, ['held-spoilt'])),
   },
+  'block-unsaved': {
+    class: 'choice',
+    isCore: true,
+    isTold: true,
+    manual: 'A connected friend may have lost its backlog meanwhile, which `stranded` counts.',
+    applies(duty, { phones: [, friend] }) {
+      const { ledger, message } = duty;
+      const block = ledger.choices.find(
+        ({ by, list, whom, isOn, isSaved, tick }) =>
+          by === message.by && list === 'blocked' && whom === friend?.person && isOn && !isSaved && tick > message.tick,
+      );
+      const reports = block ? reportsOn(message, message.by, ['stranded'], block.tick) : [];
+      return unspent(
+        duty,
+        reports.filter(({ code, peer }) => code === 'blocked' && peer === friend),
+      );
+    },
+  },
   'signer-blocked': {
     class: 'choice',
     isCore: true,

@@ -271,6 +271,12 @@ const CASES: Readonly<Record<string, Case>> = {
     tell(bob, 'held-spoilt');
     yield* [refused, second, valid].map((line) => lacks(cat, line));
   },
+  *'block-unsaved'({ ledger, bob, cat, dan, write, tell, lacks }) {
+    const [counted, second] = [write(bob, 'line'), write(bob, 'line')];
+    ledger.choose(bob, 'blocked', 'Cat', true);
+    for (const peer of [cat, dan]) tell(bob, 'stranded', { code: 'blocked', peer });
+    yield* [lacks(cat, counted), lacks(cat, second), lacks(dan, counted)];
+  },
   *'recent-again'({ ledger, ann, bob, cat, dan, write, lapse }) {
     ann.sees(ledger.tick(), { ...ann.policy, tell: 'anybody' });
     const message = write(ann, 'line');

@@ -85,7 +85,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       sender !== undefined &&
       sender.handled.has(message) &&
       sender.handled.get(message)?.person !== message.by.person &&
-      sender.policies(message.tick).some(({ friends }) => friends.includes(message.by)),
+      sender.policies(message.tick).some(({ friends, hear }) => hear === 'anybody' || friends.includes(message.by)),
   },
   'own-from-quarantine': {
     class: 'inherent',
