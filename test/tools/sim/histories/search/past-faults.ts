@@ -27,13 +27,14 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'visit', by: 'Bob' },
     ],
   },
-  'a block whose write fails counts the delayed line that it has taken from a backlog': {
-    seed: 150394,
-    settings: { core: true, noOutbox: true, asleep: true, pass: 'coin' },
+  'an author does not get her own line that a version without its mark has heard from a proxy': {
+    seed: 1,
+    settings: { pass: 'stem' },
     steps: [
-      { do: 'say', by: 'Bob', stays: true },
-      { do: 'say', by: 'Ann', offline: true, briefMs: 60, burst: 3 },
-      { do: 'block', by: 'Ann', failWrite: 1 },
+      { do: 'say', by: 'Ann', extra: true },
+      { do: 'update', by: 'Ann' },
+      { do: 'visit', by: 'Bob' },
+      { do: 'visit', by: 'Ann' },
     ],
   },
   'a failed write of the friend list ends no backlog of a friend who stays': {

@@ -70,16 +70,6 @@ test.each<[string, History['settings'], History['steps']]>([
       { do: 'say', by: 'Bob' },
     ],
   ],
-  [
-    'own-from-quarantine',
-    { pass: 'stem' },
-    [
-      { do: 'say', by: 'Ann', extra: true },
-      { do: 'update', by: 'Ann' },
-      { do: 'visit', by: 'Bob' },
-      { do: 'visit', by: 'Ann' },
-    ],
-  ],
   ['echo-evicted', { targets: true, MAX_PENDING_ECHOES: 1 }, [{ do: 'say', by: 'Ann', count: 2 }]],
 ])('a run counts the excuse %s', async (name, settings, steps) => {
   expect((await expectToHold({ seed: 1, settings, steps })).duties).toHaveProperty(name);

@@ -87,18 +87,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       sender.handled.get(message)?.person !== message.by.person &&
       sender.policies(message.tick).some(({ friends, hear }) => hear === 'anybody' || friends.includes(message.by)),
   },
-  'own-from-quarantine': {
-    class: 'inherent',
-    isCore: true,
-    manual: 'The author gets it after the second update, as if a friend had sent it.',
-    promises: ['once'],
-    applies: ({ settings }, { phone, message }) =>
-      settings.pass !== undefined &&
-      message?.mark === 'extra-line' &&
-      message.by === phone &&
-      phone.lackedMarkAt > message.tick &&
-      !phone.handled.has(message),
-  },
   'id-evicted': {
     class: 'inherent',
     isCore: true,

@@ -82,8 +82,6 @@ export class Phone {
   lackedItemsUntil = 0;
   /** When its node has started. */
   readonly starts: number[] = [];
-  /** When it last started a version of the app without the extra marks. */
-  lackedMarkAt = 0;
   /** When its app last started. */
   openedAt = 0;
   /** The devices that it has dialled in vain, and so has an address of. */
