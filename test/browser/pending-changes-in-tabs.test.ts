@@ -15,6 +15,7 @@ interface Root {
   querySelector(selector: string): Root & { readonly shadowRoot: Root; readonly textContent: string };
 }
 declare const document: Root;
+declare const localStorage: { setItem(key: string, value: string): void };
 declare const speak: () => void;
 
 const chromium = await findChromium();
@@ -40,6 +41,17 @@ const mute = (tab: Tab): Promise<void> =>
     const postMessage: unknown = Reflect.get(prototype, 'postMessage');
     prototype.postMessage = () => undefined;
     Object.assign(globalThis, { speak: () => void Object.assign(prototype, { postMessage }) });
+  });
+
+/** From now on, what other tabs write to `localStorage` does not reach this one. In a browser it is only late. */
+const delayStorage = (tab: Tab): Promise<void> =>
+  tab.run(() => {
+    const seen = new Map<string, unknown>(Object.entries(localStorage));
+    const setItem = localStorage.setItem.bind(localStorage);
+    Object.assign(Object.getPrototypeOf(localStorage) as object, {
+      getItem: (key: string) => seen.get(key) ?? null,
+      setItem: (key: string, value: string) => (seen.set(key, value), setItem(key, value)),
+    });
   });
 
 /** Waits for the end of "Not done yet" in the dialog. */
@@ -91,15 +103,22 @@ const FAILURE = /did not work|Try again/;
     expect([outcome, await roles(tab)]).toEqual([expect.stringMatching(FAILURE), people]);
   });
 
-  test('a hand-over succeeds if the tab with the node has made it before its own tab gets the node', async () => {
-    const row = BUTTONS['handOver']!;
-    const { tab, second, before } = await tabsOf(row);
-    await underPeople(tab, 'Dad', 'Make Dad the owner');
-    await mute(tab);
-    await takeNode(second);
-    await press(tab, 'Make Dad the owner', '.panel');
-    expect(await fateAt(second, row, before)).toBe('made');
-    await tab.run(() => speak());
-    expect(await outcomeAt(tab)).toBe('');
-  });
+  test.each([
+    { name: 'handOver', ask: 'Make Dad the owner', confirm: 'Make Dad the owner', isStorageLate: false },
+    { name: 'remove', ask: 'Remove', confirm: 'Remove Dad', isStorageLate: true },
+  ])(
+    '$name succeeds if the tab with the node has made it before its own tab gets the node',
+    async ({ name, ask, confirm, isStorageLate }) => {
+      const row = BUTTONS[name]!;
+      const { tab, second, before } = await tabsOf(row);
+      await underPeople(tab, 'Dad', ask);
+      await mute(tab);
+      await takeNode(second);
+      if (isStorageLate) await delayStorage(tab);
+      await press(tab, confirm, '.panel');
+      expect(await fateAt(second, row, before)).toBe('made');
+      await tab.run(() => speak());
+      expect(await outcomeAt(tab)).toBe('');
+    },
+  );
 });
