@@ -18,7 +18,7 @@
  *        Number: the sequence number as an f64, then the rumor's arrival time: u32 seconds and u16 milliseconds
  *
  * Peers reuse columns. So a Cursor entry without a peer id precedes a pal's first one: its position is minus the number
- * of the last rumor before that pal got the column. Earlier releases take it for the end of nobody's subscription.
+ * of the last rumor before that pal got the column. Earlier releases ignore it.
  *
  * A checkpoint, a snapshot of the rumor table (checkpoint.ts), is saved as the body of an Offer entry for the id 0,
  * with the flag {@link IS_CHECKPOINT} in place of the hops. No rumor has that id, so a release that does not know

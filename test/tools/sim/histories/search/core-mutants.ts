@@ -283,7 +283,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [['runtime/exchange/exchange.ts', 'peer.addedAfter > 0', 'false']],
   },
   'bad-rumor-hides-reason': {
-    fault: "A line that is too large is not reported after others that a friend's link has brought in vain.",
+    fault: "A line that is too large is not reported after a friend's messages for which `accept` has thrown.",
     rows: ['maxPayloadBytes', 'accept=throws'],
     changes: [['node/running-app.ts', "name === 'bad-rumor'", 'false']],
   },
