@@ -1,4 +1,4 @@
-/** The text of a change: how it is written, applied, and cut into calls. See docs/protocol/state.md. */
+/** The text of a change: how it is written, checked and applied. See docs/protocol/state.md. */
 import { checkedFiles } from '../layer/named-files.ts';
 import { build, encode, hash, idOf, isBranch, kindOf, need, parse, type Member } from '../layer/values.ts';
 import type { StateSchemas } from './state-schemas.ts';
@@ -11,8 +11,6 @@ export const CHANGE_FORMAT = 2;
 export const MAX_PARTS = 2_048;
 /** In UTF-16 code units. */
 export const MAX_PART_LENGTH = 8_000;
-/** Parts of unfinished changes that a replica retains: two changes of the greatest size. */
-const MAX_WAITING_PARTS = 2 * MAX_PARTS;
 
 /** A change of a store, or a part of a large one, as the streams of rumors show it. @beta */
 export interface StatePart {
@@ -117,49 +115,10 @@ export function defaultsFor({ nodes }: Tree, initial: unknown): Defaults {
   return { text, shape: hash(addresses.join()), hasDroppedItems, hasValues };
 }
 
-export function partsOf(id: string, text: string, maxBytes: number): StatePart[] {
-  const [texts, length] = [[] as string[], Math.max(2, Math.min(MAX_PART_LENGTH, Math.floor(maxBytes / 3)))];
-  for (let from = 0; from < text.length; from += texts.at(-1)!.length) {
-    need(texts.length < MAX_PARTS, `The change has more than ${MAX_PARTS * length} characters.`, 'too-large');
-    const splitsPair = text.codePointAt(from + length - 1)! > 0xffff;
-    texts.push(text.slice(from, from + length - Number(splitsPair)));
-  }
-  return texts.map((part, at) => ({ id, at, of: texts.length, text: part }));
-}
-
 export function checkPart(data: unknown): StatePart {
   const { id, at, of, text } = Object(data) as StatePart;
   const isNumbered = Number.isInteger(at) && Number.isInteger(of) && at >= 0 && at < of && of <= MAX_PARTS;
   const isText = typeof text === 'string' && text.length <= MAX_PART_LENGTH;
   need(isNumbered && isText && typeof id === 'string' && /^\S{1,32}$/.test(id), 'not a part of a change');
   return { id, at, of, text, ...checkedFiles(data) };
-}
-
-/**
- * Adds a part to the unfinished changes, which are kept by author and id.
- * @param dropped hears of a change that has to make room, and so never applies
- * @returns the whole text, at its last part
- */
-export function joinPart(
-  waiting: Map<string, string[]>,
-  { id, at, of, text }: StatePart,
-  by = '',
-  dropped?: (id: string, by: string) => void,
-): string | undefined {
-  if (of === 1) return text;
-  const key = `${by} ${id} ${of}`;
-  const texts = waiting.get(key) ?? [];
-  if (at !== texts.length) return undefined;
-  waiting.delete(key);
-  if (texts.push(text) === of) return texts.join('');
-  waiting.set(key, texts);
-  let count = 0;
-  for (const { length } of waiting.values()) count += length;
-  if (count > MAX_WAITING_PARTS) {
-    const [oldest = key] = waiting.keys();
-    const [author = '', change = ''] = oldest.split(' ');
-    waiting.delete(oldest);
-    dropped?.(change, author);
-  }
-  return undefined;
 }

@@ -10,7 +10,8 @@ import {
 } from '../layer/named-files.ts';
 import type { LogCall } from '../layer/replica.ts';
 import { need } from '../layer/values.ts';
-import { MAX_PARTS, partsOf, STATE_MARK, type StatePart } from './changes.ts';
+import { partsOf } from './change-parts.ts';
+import { MAX_PARTS, STATE_MARK, type StatePart } from './changes.ts';
 import { valueOf } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
 

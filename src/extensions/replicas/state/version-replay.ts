@@ -2,7 +2,8 @@
 import { assert } from '../../../base/errors.ts';
 import { CALL_OVERHEAD_BYTES, SLICE_BYTES, type Work } from '../layer/slices.ts';
 import type { CallContext, StoredCall } from '../object/layer.ts';
-import { joinPart, versionOf, type StatePart } from './changes.ts';
+import { joinPart } from './change-parts.ts';
+import { versionOf, type StatePart } from './changes.ts';
 import { MigrationFailed, type StepListener, type Versions } from './migrations.ts';
 import { decodeTree, encodeTree } from './tree-codec.ts';
 import { applyLines, type Problem, type StateChange } from './tree-follower.ts';

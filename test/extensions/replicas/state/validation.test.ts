@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import * as z3 from 'zod/v3';
 import { encode } from '../../../../src/extensions/replicas/layer/values.ts';
-import { partsOf } from '../../../../src/extensions/replicas/state/changes.ts';
+import { partsOf } from '../../../../src/extensions/replicas/state/change-parts.ts';
 import { StateSchemas } from '../../../../src/extensions/replicas/state/state-schemas.ts';
 import { addressOf } from '../../../../src/extensions/replicas/state/tree-node.ts';
 import { card, merged, StoreDevice, type Edit } from './store-device.ts';
