@@ -73,3 +73,18 @@ test.each([
   const senders = [1, 2].map((number) => peers.senderOf(log.rumors.source[log.rumors.slotOf(number)] ?? 0)?.id);
   expect(senders).toEqual([undefined, 'cat']);
 });
+
+test('a dropped pal is the sender of no rumor in a log that has wrapped', () => {
+  const [ann, bob] = [new TestPeer('ann'), new TestPeer('bob', { maxRumors: 64 })];
+  bob.link(ann);
+  for (let i = 0; i < 100; i += 1) {
+    ann.publish(`line ${i}`);
+    settle(ann, bob);
+  }
+  const { source } = bob.exchange.parts.log.rumors;
+  const [anns] = source;
+  expect(anns).toBe(bob.peerOf(ann).column + 1);
+  bob.cut(ann);
+  bob.exchange.setPal('ann', false);
+  expect(source).not.toContain(anns);
+});

@@ -277,6 +277,15 @@ const CASES: Readonly<Record<string, Case>> = {
     for (const peer of [cat, dan]) tell(bob, 'stranded', { code: 'blocked', peer });
     yield* [lacks(cat, counted), lacks(cat, second), lacks(dan, counted)];
   },
+  *'forwarded-late'({ ledger, ann, bob, cat, dan, write, lapse }) {
+    const message = write(ann, 'line');
+    bob.handled.set(message, ann);
+    for (const sender of [cat, dan]) sender.handled.set(message, bob);
+    cat.sees(ledger.tick(), { ...cat.policy, hear: 'anybody' });
+    const reader = ledger.addPhone('Dan');
+    yield* [cat, dan, bob].map((sender) => lapse('order', reader, { sender, message }));
+    yield lapse('once', reader, { sender: cat, message });
+  },
   *'recent-again'({ ledger, ann, bob, cat, dan, write, lapse }) {
     ann.sees(ledger.tick(), { ...ann.policy, tell: 'anybody' });
     const message = write(ann, 'line');
