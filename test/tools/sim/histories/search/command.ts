@@ -18,6 +18,7 @@ const USAGE = `Usage: npm run search -- [options]
   --seeds 1-100,7     the histories to run (default 1-100)
   --core              draws only the core, and all of it
   --sweep             fails each write of the core's stories, in place of seeds
+  --reach             searches whole nodes on a simulated IP network, with options of its own
   --history <file>    runs a history as it was printed
   --without <rows>    draws none of these settings, bounds, steps or manners
   --processes 2       how many run at once (default: one for each core)

@@ -1,0 +1,31 @@
+/** Bundles the search of reach, with the sources of release 0.11 beside today's. */
+import { Pool, type Change } from '../pool.ts';
+import type { Job, Result } from './worker.ts';
+
+export type ReachPool = Pool<Job, Result>;
+
+const RELEASE = 'c6d27ca7';
+/** 2,000 pages take minutes of CPU. */
+const PROGRAM = { entry: 'reach/worker.ts', patienceMs: 30 * 60_000 };
+
+/** `#platform` knows one computer for each process. These give each node its own interfaces and wake-ups. */
+const SEAMS: readonly Change[] = [
+  { file: 'src/network/relay/relay-client.ts', code: '= onWake(', changed: '= inner.onWake(' },
+  { file: 'src/transport/links/links.ts', code: '= onWake(', changed: '= options.onWake(' },
+  {
+    file: 'src/network/peers/addresses/direct-addresses.ts',
+    code: '= localAddresses;',
+    changed: '= (at) => links.onHost(() => localAddresses(at));',
+  },
+  {
+    file: 'src/network/peers/links/happy-eyeballs-dialer.ts',
+    code: '...ownHosts()',
+    changed: '...links.onHost(localHosts)',
+  },
+];
+
+/** @param changes make a mutant */
+export function openReach(root: string, changes: readonly Change[] = []): Promise<ReachPool> {
+  const ofRelease = SEAMS.map((seam) => ({ ...seam, isOfRelease: true }));
+  return Pool.open<Job, Result>(root, [...SEAMS, ...ofRelease, ...changes], RELEASE, PROGRAM);
+}
