@@ -5,6 +5,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import ts from 'typescript';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
+import { firstOrFurther } from '../support/nightly.ts';
 import { callsOf, pathsIn, sources, stringsIn } from '../support/sources.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { join, linkFor, openFamilySite, says, settled, underPeople } from './family-page.ts';
@@ -38,7 +39,7 @@ const goTo = (tab: Tab, url: string): Promise<void> => tab.run((to) => void (loc
   });
   afterAll(() => site.close());
 
-  test.each(Object.entries(BUTTONS))('%s, with a closed page', async (_, row) => {
+  test.each(firstOrFurther(Object.entries(BUTTONS)))('%s, with a closed page', async (_, row) => {
     const { tab, url } = await userOf(site, ends, row);
     const before = await devicesAt(tab);
     await site.withoutRelay(async () => {

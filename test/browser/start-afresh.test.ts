@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { Attachment } from '../../src/index.ts';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
+import { firstOrFurther } from '../support/nightly.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { bundlePage, expectUsable, find, openSite, press, ROOT, type Site } from './shared-page.ts';
 
@@ -141,7 +142,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
     await tab.close();
   });
 
-  test.each([
+  const WALLS = [
     { wall: 'log', options: SMALL_LOG, flag: 'isLog', subject: 'This group', names: ['nearly-full', 'log-full'] },
     {
       wall: 'relay',
@@ -150,7 +151,9 @@ async function newLink(tab: Tab, label: string): Promise<string> {
       subject: 'The shared storage',
       names: ['relay-nearly-full', 'relay-full'],
     },
-  ] as const)(
+  ] as const;
+
+  test.each(firstOrFurther(WALLS))(
     'a family that is never online together fills the $wall, starts afresh, and keeps its photos',
     async ({ wall, options, flag, subject, names }) => {
       const home = urlOf({ ...options, user: 'Ann' });

@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import process from 'node:process';
 
 /** They change what tests draw, or how they are loaded. */
-const VARIABLES = ['SEED', 'SEEDS', 'RUNS', 'NODES', 'STOCK_LOADER'];
+const VARIABLES = ['SEED', 'SEEDS', 'RUNS', 'NODES', 'PART', 'STOCK_LOADER'];
 /** With more failures than this, one command repeats the whole file. */
 const MAX_TITLES = 3;
 

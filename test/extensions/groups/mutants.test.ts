@@ -1,6 +1,7 @@
 /** Takes one promise at a time out of groups. The simulation must notice each, or it proves little. */
 import { expect, test } from '@jest/globals';
 import { mutantOf, type Mutation } from '../../support/mutant.ts';
+import { firstOrFurther } from '../../support/nightly.ts';
 import { simulate, type Outcome } from './support/world.ts';
 
 const SEEDS = Array.from({ length: 8 }, (_, seed) => `mutant ${seed}`);
@@ -26,7 +27,7 @@ function isSound(run: typeof simulate, seed: string): boolean {
   }
 }
 
-test.each<Mutation & { readonly without: string }>([
+const MUTATIONS: readonly (Mutation & { readonly without: string })[] = [
   {
     without: 'that a message which got lost is asked for',
     file: 'presence/heartbeat-payloads.ts',
@@ -89,16 +90,21 @@ test.each<Mutation & { readonly without: string }>([
     file: 'messages/message-store.ts',
     code: 'this.#drop(dropped, false);',
   },
-])('the simulation notices a group without "$without"', async ({ without: _without, ...mutation }) => {
-  const { simulate: run } = await mutantOf<{ simulate: typeof simulate }>(
-    'test/extensions/groups/support/world.ts',
-    'extensions/groups',
-    mutation,
-  );
-  expect(SEEDS.some((seed) => !isSound(run, seed))).toBe(true);
-});
+];
+
+test.each(firstOrFurther(MUTATIONS))(
+  'the simulation notices a group without "$without"',
+  async ({ without: _without, ...mutation }) => {
+    const { simulate: run } = await mutantOf<{ simulate: typeof simulate }>(
+      'test/extensions/groups/support/world.ts',
+      'extensions/groups',
+      mutation,
+    );
+    expect(SEEDS.some((seed) => !isSound(run, seed))).toBe(true);
+  },
+);
 
 test.each([1, 2, 3])('the group itself keeps its promises with the same seeds and the rules %d', (rules) => {
-  for (const seed of SEEDS)
+  for (const seed of firstOrFurther(SEEDS))
     expect({ seed, ...simulate({ ...EVERYTHING, seed, rules }) }).toEqual({ seed, ...NO_FAULTS });
 });

@@ -12,6 +12,7 @@ import { authorOf, bodyOf } from '../../../../src/extensions/groups/keys/keyring
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
+import { firstOrFurther } from '../../../support/nightly.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 40);
 const SEED = Number(process.env['SEED'] ?? 1);
@@ -134,7 +135,7 @@ test.each([
   ['new rules', 2, false],
   ['the first rules, and then new ones', 1, true],
 ])('with %s', (_rules, rules, moves) => {
-  for (let run = 0; run < RUNS; run += 1) {
+  for (const run of firstOrFurther([...Array(RUNS).keys()], 5)) {
     const random = seededRandom(SEED * 10_000 + run);
     const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
     const people = ALL.map((id) => new Person(id, rules));

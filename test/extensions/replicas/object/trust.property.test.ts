@@ -14,6 +14,7 @@ import {
   type SharingOptions,
 } from '../../../../src/index.ts';
 import { CallLog } from '../../../../src/extensions/replicas/object/call-log.ts';
+import { firstOrFurther } from '../../../support/nightly.ts';
 import { Timed } from '../../groups/support/timed.ts';
 import { Friend, numbered } from './friend.ts';
 
@@ -189,7 +190,7 @@ function faultsOf({ items: calls, board, must, may, events, isOnline }: Person):
 
 afterEach(() => void jest.restoreAllMocks());
 
-test.each(SEEDS.flatMap((seed) => ['object', 'store'].map((form) => [form, seed] as const)))(
+test.each(firstOrFurther(SEEDS).flatMap((seed) => ['object', 'store'].map((form) => [form, seed] as const)))(
   'each node has the calls and notes that it is due, and no others (%s, seed %i)',
   async (form, seed) => {
     const pages = jest.spyOn(CallLog.prototype, 'appendAll');

@@ -9,6 +9,7 @@ import { StateSchemas } from '../../../../src/extensions/replicas/state/state-sc
 import { decodeTree, encodeTree } from '../../../../src/extensions/replicas/state/tree-codec.ts';
 import { isGone, valueOf, type TreeNode } from '../../../../src/extensions/replicas/state/tree-node.ts';
 import { Tree } from '../../../../src/extensions/replicas/state/tree.ts';
+import { firstOrFurther } from '../../../support/nightly.ts';
 import { BOARD, card, merged, StoreDevice, type Edit, type Loose, type Options } from './store-device.ts';
 
 const [SEED, RUNS] = [Number(process.env['SEED'] ?? 1), Number(process.env['RUNS'] ?? 8)];
@@ -26,7 +27,7 @@ interface Model extends Options {
 }
 
 function forSeeds(run: (draw: Draw) => void): void {
-  for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
+  for (const seed of firstOrFurther(Array.from({ length: RUNS }, (_, n) => SEED + n))) {
     const random = seededRandom(seed);
     try {
       run({ below: (bound) => random.below(bound), pick: (list) => list[random.below(list.length)]! });

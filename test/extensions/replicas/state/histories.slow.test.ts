@@ -5,10 +5,11 @@
 import { expect, test } from '@jest/globals';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { textOf } from '../../../../src/extensions/replicas/layer/values.ts';
+import { firstOrFurther } from '../../../support/nightly.ts';
 import { merged, StoreDevice, type Edit, type Loose } from './store-device.ts';
 
 const [SEED, RUNS] = [Number(process.env['SEED'] ?? 1), Number(process.env['RUNS'] ?? 8)];
-const SEEDS = Array.from({ length: RUNS }, (_, n) => SEED + n);
+const SEEDS = firstOrFurther(Array.from({ length: RUNS }, (_, n) => SEED + n));
 const INITIAL = { body: '', notes: [], done: [], likes: 0 };
 const RULES = { text: ['body', '*.*.body'], counters: ['likes'] };
 

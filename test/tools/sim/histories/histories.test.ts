@@ -1,6 +1,7 @@
 /** A fixed list of histories holds, uses the whole API, and suffers every fault. */
 import { readFileSync } from 'node:fs';
-import { beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import { firstOrFurther, hasFurtherRows } from '../../../support/nightly.ts';
 import { ROOT, run } from './expect-to-hold.ts';
 import { FIRST_V3_SEED } from './steps/roles.ts';
 import type { Result } from './worker.ts';
@@ -9,8 +10,11 @@ import type { Result } from './worker.ts';
 const seedAt = (i: number): number => (i % 5 === 4 ? FIRST_V3_SEED + (i - 4) / 5 : i + 1 - Math.floor(i / 5));
 /** With a keeper for anybody, and links that wait or are personal. */
 const WEB_APP_SEEDS = [800_000_004, 800_100_001, 800_100_009, 400_000_001];
+const PLAIN_SEEDS = Array.from({ length: 45 }, (_, i) => seedAt(i));
 /** `node scripts/histories.js` runs more. */
-const SEEDS = [...Array.from({ length: 45 }, (_, i) => seedAt(i)), ...WEB_APP_SEEDS];
+const SEEDS = [...firstOrFurther(PLAIN_SEEDS, 5), ...firstOrFurther(WEB_APP_SEEDS)];
+/** How many seeds the two lists have together, in any run. */
+const LISTED = PLAIN_SEEDS.length + WEB_APP_SEEDS.length;
 
 /** Public members that no history uses, and why. */
 const EXCUSED: Readonly<Record<string, string>> = {
@@ -33,16 +37,14 @@ const results: Result[] = [];
 const further: Result[] = [];
 beforeAll(async () => {
   for (const seed of SEEDS) results.push(await run({ seed }));
-  // Histories with vanishing devices, starts without keepers and close calls, which may have fewer than 50 steps.
-  for (const seed of [300_000_025, 351_137_021, 390_000_000]) further.push(await run({ seed }));
 }, TIMEOUT_MS);
 
 const drawn = (name: string): boolean => [...results, ...further].some(({ counts }) => name in counts);
 
 /** The names that no history draws. A rare one may need more seeds, and any change of the sources changes which. */
 async function neverDrawn(names: readonly string[]): Promise<readonly string[]> {
-  while (!names.every(drawn) && further.length < 3 * SEEDS.length)
-    further.push(await run({ seed: seedAt(SEEDS.length + further.length) }));
+  while (!names.every(drawn) && further.length < 3 * LISTED)
+    further.push(await run({ seed: seedAt(LISTED + further.length) }));
   return names.filter((name) => !drawn(name));
 }
 
@@ -54,31 +56,39 @@ test('every promise holds in every history', () => {
   expect(Math.min(...results.map(({ steps }) => steps.length))).toBeGreaterThanOrEqual(50);
 });
 
-test(
-  'each public member of a node, its user, its pals, a group, a file and an app is drawn, or excused',
-  async () => {
-    const members = new Set(results.flatMap((result) => result.members));
-    expect([...members].filter((name) => !name.includes('.')).sort()).toEqual([
-      'app',
-      'file',
-      'group',
-      'me',
-      'node',
-      'pals',
-    ]);
-    expect(await neverDrawn([...members].filter((name) => name.includes('.') && !(name in EXCUSED)))).toEqual([]);
-    expect(Object.keys(EXCUSED).filter(drawn)).toEqual([]);
-  },
-  TIMEOUT_MS,
-);
+if (hasFurtherRows())
+  describe('in many histories', () => {
+    beforeAll(async () => {
+      // Histories with vanishing devices, starts without keepers and close calls, which may have fewer than 50 steps.
+      for (const seed of [300_000_025, 351_137_021, 390_000_000]) further.push(await run({ seed }));
+    }, TIMEOUT_MS);
 
-test(
-  'each kind of step and each fault is drawn',
-  async () => {
-    expect(await neverDrawn(results[0]!.kinds)).toEqual([]);
-  },
-  TIMEOUT_MS,
-);
+    test(
+      'each public member of a node, its user, its pals, a group, a file and an app is drawn, or excused',
+      async () => {
+        const members = new Set(results.flatMap((result) => result.members));
+        expect([...members].filter((name) => !name.includes('.')).sort()).toEqual([
+          'app',
+          'file',
+          'group',
+          'me',
+          'node',
+          'pals',
+        ]);
+        expect(await neverDrawn([...members].filter((name) => name.includes('.') && !(name in EXCUSED)))).toEqual([]);
+        expect(Object.keys(EXCUSED).filter(drawn)).toEqual([]);
+      },
+      TIMEOUT_MS,
+    );
+
+    test(
+      'each kind of step and each fault is drawn',
+      async () => {
+        expect(await neverDrawn(results[0]!.kinds)).toEqual([]);
+      },
+      TIMEOUT_MS,
+    );
+  });
 
 test('a seed gives the same trace whatever ran before it, and so do its steps', async () => {
   const { seed, steps, trace } = results[0]!;

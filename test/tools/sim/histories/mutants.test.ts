@@ -2,7 +2,9 @@
  * Puts in one fault at a time. Most steps are what `--mutant <name> --shrink` made of the seed that found it. They
  * fail with the fault, and hold without it.
  */
+import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
+import { firstOrFurther } from '../../../support/nightly.ts';
 import { expectToHold, ROOT } from './expect-to-hold.ts';
 import type { Step } from './history.ts';
 import { MUTANTS } from './mutants.ts';
@@ -263,10 +265,15 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
   ],
 };
 
+test('the sources have the code that each mutant changes', () => {
+  const changes = Object.values(MUTANTS).flatMap((mutant) => mutant.changes);
+  expect(changes.filter(({ file, code }) => !readFileSync(ROOT + file, 'utf8').includes(code))).toEqual([]);
+});
+
 /** Other ids and latencies, in case a change of the sources has shifted a race. */
 const WORLDS = 8;
 
-test.each(Object.keys(MUTANTS))('the checkers notice the fault %s', async (name) => {
+test.each(firstOrFurther(Object.keys(MUTANTS)))('the checkers notice the fault %s', async (name) => {
   const steps = SHRUNK[name]!;
   const { changes, checker, ignored = [], seed } = MUTANTS[name]!;
   const pool = await Pool.open(ROOT, changes);

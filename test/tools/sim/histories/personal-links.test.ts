@@ -1,12 +1,16 @@
 /** Histories in which people come by personal links. */
 import { expect, test } from '@jest/globals';
+import { firstOrFurther } from '../../../support/nightly.ts';
 import { run } from './expect-to-hold.ts';
 import { FIRST_NEW_OWNER_SEED } from './personal-links.ts';
 
-test.each([1, 2, 3, 4, 5, 30].map((n) => 400_000_000 + n))('every promise holds in history %i', async (seed) => {
-  const { violation, counts } = await run({ seed });
-  expect([violation, counts['step.openLink']! > 0]).toEqual([undefined, true]);
-});
+test.each(firstOrFurther([1, 2, 3, 4, 5, 30]).map((n) => 400_000_000 + n))(
+  'every promise holds in history %i',
+  async (seed) => {
+    const { violation, counts } = await run({ seed });
+    expect([violation, counts['step.openLink']! > 0]).toEqual([undefined, true]);
+  },
+);
 
 test('links open after takeovers and handovers', async () => {
   const drawn = new Set<string>();

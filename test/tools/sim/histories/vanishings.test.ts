@@ -1,8 +1,9 @@
 /** Histories in which phones vanish for good, and months pass. */
 import { expect, test } from '@jest/globals';
+import { firstOrFurther } from '../../../support/nightly.ts';
 import { run } from './expect-to-hold.ts';
 
-test.each([5, 7, 14, 25, 2_235, 2_249, 2_266, 2_559, 2_943].map((n) => 300_000_000 + n))(
+test.each(firstOrFurther([5, 7, 14, 25, 2_235, 2_249, 2_266, 2_559, 2_943]).map((n) => 300_000_000 + n))(
   'confirmed calls stay in history %i',
   async (seed) => {
     const { violation, counts } = await run({ seed });

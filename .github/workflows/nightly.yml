@@ -1,0 +1,28 @@
+# The further seeds and soaks that `.ci/run` omits. test/README.md has the rule.
+name: nightly
+
+on:
+  schedule:
+    - cron: '17 3 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # Tests run earlier releases from the history.
+          fetch-depth: 0
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      # `.ci/run` starts only as root.
+      - run: sudo env "PATH=$PATH" .ci/run nightly
