@@ -35,9 +35,35 @@ describe('probing', () => {
     expect(pickProbe(book(1), () => true, random)).toBeUndefined();
     expect(pickProbe([], () => false, random)).toBeUndefined();
   });
+});
 
-  test('an isolated node gets eight entries to join through', () => {
-    expect(new Set(pickJoins(book(64), seededRandom(4))).size).toBe(8);
-    expect(pickJoins(book(2), seededRandom(4))).toHaveLength(2);
+// test/rules.md#address-book
+describe('joining', () => {
+  /** The numbers of the picks of 200 draws, from a book whose entries up to `former` have been neighbours. */
+  function draws(size: number, former: number): number[][] {
+    const [entries, random] = [book(size), seededRandom(4)];
+    const numberOf = (peer: string): number => 1 + entries.findIndex((entry) => entry.peer === peer);
+    return Array.from({ length: 200 }, () =>
+      pickJoins(entries, (peer) => numberOf(peer) <= former, random).map(({ peer }) => numberOf(peer)),
+    );
+  }
+  const allOf = (numbers: readonly (number | undefined)[]): unknown[] => [...new Set(numbers)].sort((a, b) => a! - b!);
+
+  test.each([
+    [64, 64, 8],
+    [64, 1, 8],
+    [9, 0, 8],
+    [2, 1, 2],
+  ])('a book of %i entries with %i former neighbours gives %i different ones', (size, former, count) => {
+    expect(allOf(draws(size, former).map((picks) => new Set(picks).size))).toEqual([count]);
+  });
+
+  test('one of the earliest neighbours comes first, and the latest follow, not the peers that were only named', () => {
+    const picks = draws(64, 40);
+    expect([0, 1, 2].map((at) => allOf(picks.map((each) => each[at])))).toEqual([[1, 2, 3, 4], [40], [38, 39]]);
+  });
+
+  test('each entry has a chance among the first four, which hosts cannot displace', () => {
+    expect(allOf(draws(20, 10).flatMap((picks) => picks.slice(0, 4)))).toHaveLength(20);
   });
 });
