@@ -255,8 +255,11 @@ export class SharedTopic {
     app.published$.subscribe((published) => {
       if (this.#publishing.has(published.id)) this.#publishing.set(published.id, published);
     });
-    app.events$.subscribe(({ name, peer, reason, count = 0 }) => {
+    app.events$.subscribe(({ name, value, peer, reason, count = 0 }) => {
       if (name === 'missed') this.#events.next({ type: 'Missed', count });
+      // The `undelivered` of the node's close repeats the result of `#flush`.
+      if (name === 'undelivered' && value === 'link-broke' && peer !== undefined)
+        this.#events.next({ type: 'Undelivered', peer, count });
       if (name !== 'watch-refused' || reason !== 'overloaded') return;
       const event = { type: 'Refused', peer: peer!, reason } as const;
       this.refusals();

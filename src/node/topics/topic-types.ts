@@ -74,8 +74,10 @@ export type TopicEvent =
    */
   | { readonly type: 'Missed'; readonly count: number }
   /**
-   * This node is leaving the topic, and a neighbour has not acknowledged `count` messages. Either the node waited
-   * `limits.closeTimeoutMs` in vain, or the link to that neighbour broke less than a minute ago.
+   * A neighbour has not acknowledged `count` messages. When this node leaves the topic, it has waited
+   * `limits.closeTimeoutMs` in vain, or the link to that neighbour broke less than a minute ago. Own messages that a
+   * broken link has lost, and that no other peer has acknowledged, also count once they are ten minutes old, or when
+   * the node leaves before that.
    */
   | { readonly type: 'Undelivered'; readonly peer: PeerId; readonly count: number }
   /** The last event: the handle left the topic, or the node closed. */

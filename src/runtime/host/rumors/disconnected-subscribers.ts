@@ -1,24 +1,31 @@
 /**
- * Remembers the subscribers whose link broke before they had acknowledged all rumors, so that a shutdown can report
- * those rumors as undelivered. Sans-I/O.
+ * Remembers the subscribers whose link broke before they had acknowledged all rumors, so that one that returns gets
+ * those rumors, and a shutdown can report them as undelivered. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 
 /**
- * How long a subscriber that disconnected with rumors unacknowledged is remembered, in ms, so that a shutdown can
- * report those rumors as undelivered. At most `MAX_PEERS` such subscribers are remembered (our choice).
+ * How long a subscriber that disconnected with rumors unacknowledged is remembered, in ms. At most `MAX_PEERS` such
+ * subscribers are remembered (our choice).
  */
 const RECENT_MS = 60_000;
 export const MAX_PEERS = 64;
 
+interface Disconnected {
+  readonly count: number;
+  readonly atMs: number;
+  /** The number of the rumor after which its next subscription resumes. */
+  readonly cutAfter: number;
+}
+
 export class DisconnectedSubscribers {
-  readonly #peers = new Map<PeerId, { readonly count: number; readonly atMs: number }>();
+  readonly #peers = new Map<PeerId, Disconnected>();
   /** When the latest subscriber that has found no room here disconnected. */
   #evictedMs = -Infinity;
 
-  add(peer: PeerId, count: number, atMs: number): void {
+  add(peer: PeerId, count: number, atMs: number, cutAfter: number = Infinity): void {
     this.#peers.delete(peer);
-    this.#peers.set(peer, { count, atMs });
+    this.#peers.set(peer, { count, atMs, cutAfter });
     for (const [oldest, left] of this.#peers) {
       if (this.#peers.size <= MAX_PEERS) return;
       this.#peers.delete(oldest);
@@ -31,9 +38,11 @@ export class DisconnectedSubscribers {
     return nowMs - this.#evictedMs <= RECENT_MS;
   }
 
-  /** Forgets a peer that has subscribed again, since it receives the recent rumors anew. */
-  returned(peer: PeerId): void {
+  /** Forgets a peer that has subscribed again. @returns its `cutAfter`, if its link broke recently */
+  returned(peer: PeerId, nowMs: number): number | undefined {
+    const left = this.#peers.get(peer);
     this.#peers.delete(peer);
+    return left !== undefined && nowMs - left.atMs <= RECENT_MS ? left.cutAfter : undefined;
   }
 
   recent(nowMs: number): readonly (readonly [peer: PeerId, count: number])[] {

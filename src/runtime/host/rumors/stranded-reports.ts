@@ -1,4 +1,4 @@
-/** Runs the audit of an agent's own rumors, and turns its counts into the event `stranded`. I/O adapter. */
+/** Runs the audit of an agent's own rumors, and turns its counts into `stranded` and `undelivered`. I/O adapter. */
 import type { Fate, Stranded } from '../../exchange/own-fates.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { strandedEvent, type StrandedCode } from '../../../base/stranded-event.ts';
@@ -28,6 +28,11 @@ export class StrandedReports {
       this.#report({ fate, peer: undefined, count: losses.unheard });
     }
     losses.unheard = 0;
+    for (const [peer, count] of fates.cutRumors.take()) {
+      const reason = 'its link broke, and no other peer has acknowledged them';
+      const event = { name: 'undelivered', value: 'link-broke', peer: peer as PeerId, count, reason } as const;
+      this.#port.report({ type: 'event', event });
+    }
     const counts = fates.take();
     for (const stranded of counts) this.#report(stranded);
     return counts.length > 0;
