@@ -1,6 +1,11 @@
 // Builds a public network and homes behind routers from network namespaces. Needs Linux, root, iproute2 and nftables.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import process from 'node:process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 
 export const DAN = '203.0.113.10';
 /**
@@ -19,6 +24,7 @@ export const ROUTERS = {
   'no UDP': ['masquerade'],
 };
 const NET = `hs${process.pid}`;
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 const ip = (...args) => execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'pipe'] });
 export const inside = (space, command) => ip('netns', 'exec', space, ...command.split(' '));
@@ -35,6 +41,33 @@ export function whyNot() {
     return String(error.stderr || error.message).trim();
   } finally {
     removeSpaces();
+  }
+}
+
+/** Gives `work` a public network, a folder and a way to start programs, and removes all three afterwards. */
+export async function inNetwork(limitMs, work) {
+  const dir = mkdtempSync(join(tmpdir(), 'hearsay-network-'));
+  const children = [];
+  const start = (space, command, stdio = ['ignore', 'ignore', 'pipe']) => {
+    const child = spawn('ip', ['netns', 'exec', space, ...command], { cwd: ROOT, stdio, detached: true });
+    children.push(child);
+    return child;
+  };
+  const clear = () => {
+    for (const { pid, exitCode, signalCode } of children)
+      if ((exitCode ?? signalCode) === null) process.kill(-pid, 'SIGKILL');
+    removeSpaces();
+    rmSync(dir, { recursive: true, force: true, maxRetries: 10 });
+  };
+  const interrupt = () => (clear(), process.exit(1));
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
+  try {
+    addPublicNetwork();
+    const late = sleep(limitMs, undefined, { ref: false }).then(() => Promise.reject(new Error('Out of time.')));
+    return await Promise.race([work({ dir, start }), late]);
+  } finally {
+    process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
+    clear();
   }
 }
 

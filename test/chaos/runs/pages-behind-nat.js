@@ -1,16 +1,15 @@
 // Two Chromiums on HTTPS, each behind a NAT of its own, meet through an MQTT broker or a wss:// relay. Their link must
 // become direct with a STUN server, and carry their calls without one. Needs what namespaces.js needs, and `chromium`,
 // `mosquitto`, `turnserver` (coturn) and `openssl`.
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { addHome, addHost, addPublicNetwork, DAN, removeSpaces, whyNot } from './namespaces.js';
+import { addHome, addHost, DAN, inNetwork, whyNot } from './namespaces.js';
+import { openPage } from './page-in-namespace.js';
 
 const CASES = [
   { through: 'broker', router: 'same port', hasStun: true, isDirect: true },
@@ -71,9 +70,11 @@ export async function runPages({ progress }) {
   const rows = ['| through | routers | `stun` | link |', '|---|---|---|---|'];
   let ok = true;
   for (const one of CASES) {
-    const { isDirect, text } = await inNetwork((place) => meet(one, outputFiles[0].text, place)).catch((error) => ({
-      text: `FAILED: ${error.message}`,
-    }));
+    const { isDirect, text } = await inNetwork(CASE_MS, (place) => meet(one, outputFiles[0].text, place)).catch(
+      (error) => ({
+        text: `FAILED: ${error.message}`,
+      }),
+    );
     ok &&= isDirect === one.isDirect;
     rows.push(`| ${one.through} | ${one.router} | ${one.hasStun ? 'yes' : 'no'} | ${text} |`);
     progress(rows.at(-1));
@@ -81,37 +82,12 @@ export async function runPages({ progress }) {
   return { ok, table: rows.join('\n') };
 }
 
-/** Gives `work` a folder and a way to start programs, and removes both with the namespaces. */
-async function inNetwork(work) {
-  const dir = mkdtempSync(join(tmpdir(), 'hearsay-pages-'));
-  const children = [];
-  const start = (space, command, stdio = ['ignore', 'ignore', 'pipe']) => {
-    const child = spawn('ip', ['netns', 'exec', space, ...command], { cwd: ROOT, stdio, detached: true });
-    children.push(child);
-    return child;
-  };
-  const clear = () => {
-    for (const { pid, exitCode, signalCode } of children)
-      if ((exitCode ?? signalCode) === null) process.kill(-pid, 'SIGKILL');
-    removeSpaces();
-    rmSync(dir, { recursive: true, force: true, maxRetries: 10 });
-  };
-  const interrupt = () => (clear(), process.exit(1));
-  process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
-  try {
-    addPublicNetwork();
-    const late = sleep(CASE_MS, undefined, { ref: false }).then(() => Promise.reject(new Error('Out of time.')));
-    return await Promise.race([work({ dir, start }), late]);
-  } finally {
-    process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
-    clear();
-  }
-}
-
 async function meet(one, script, place) {
   writeFileSync(join(place.dir, 'page.js'), script);
   const middle = await startServers(one.through, place);
-  const pages = await Promise.all([1, 2].map((number) => openPage(addHome(number, one.router), place)));
+  const pages = await Promise.all(
+    [1, 2].map((number) => openPage(`https://${DAN}/`, addHome(number, one.router), place)),
+  );
   const [ann, bob] = pages;
   await Promise.all(pages.map((call) => call('start', one)));
   const link = await ann('invite');
@@ -151,35 +127,4 @@ function says(child, words) {
     child.stderr.on('data', (chunk) => (text += chunk).includes(words) && resolve());
     void once(child, 'close').then(() => reject(new Error(text)));
   });
-}
-
-/** Drives Chromium through a pipe, which needs no route into its namespace. @returns a caller of the page's globals */
-async function openPage(space, { dir, start }) {
-  const flags = `--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
-    --disable-component-update --disable-sync --ignore-certificate-errors --remote-debugging-pipe`.split(/\s+/);
-  const command = ['chromium', ...flags, `--user-data-dir=${join(dir, space)}`, 'about:blank'];
-  const [, , , commands, answers] = start(space, command, ['ignore', 'ignore', 'ignore', 'pipe', 'pipe']).stdio;
-  const waiting = [];
-  let rest = '';
-  commands.on('error', () => undefined);
-  answers.on('error', () => undefined).setEncoding('utf8');
-  answers.on('data', (chunk) => {
-    const parts = (rest + chunk).split('\0');
-    rest = parts.pop();
-    for (const { id, result } of parts.map((part) => JSON.parse(part))) waiting[id - 1]?.(result);
-  });
-  const ask = (method, params, sessionId) =>
-    new Promise((resolve) =>
-      commands.write(`${JSON.stringify({ id: waiting.push(resolve), method, params, sessionId })}\0`),
-    );
-  const { targetId } = await ask('Target.createTarget', { url: `https://${DAN}/` });
-  const { sessionId } = await ask('Target.attachToTarget', { targetId, flatten: true });
-  const evaluate = (expression) =>
-    ask('Runtime.evaluate', { expression, awaitPromise: true, returnByValue: true }, sessionId);
-  while ((await evaluate('typeof start'))?.result.value !== 'function') await sleep(100);
-  return async (name, ...args) => {
-    const { result, exceptionDetails } = await evaluate(`${name}(...${JSON.stringify(args)})`);
-    if (exceptionDetails !== undefined) throw new Error(result.description);
-    return result.value;
-  };
 }

@@ -12,7 +12,7 @@
 //   xvfb-run -a npm run chaos -- hidden [--minutes 8]: friends in tabs that nobody looks at
 //   npm run chaos -- surroundings [--only words]: wrong clocks, slow or picky networks, no files left, sleep
 //   npm run chaos -- attack [--only words]: prints the table of BENCHMARKS.md
-//   npm run chaos -- bootstrap|delivery|pages|partition|routers: see their files
+//   npm run chaos -- bootstrap|delivery|pages|partition|rooms|routers: see their files
 import { execSync } from 'node:child_process';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
@@ -161,6 +161,13 @@ const RUNS = {
         makeLevel: () => new MemoryLevel(),
         ...(faults && { faults }),
       });
+    },
+  },
+  rooms: {
+    options: { build: { type: 'string', default: root } },
+    async run(values) {
+      const { runRooms } = await import('./rooms.js');
+      return runRooms({ ...values, progress: console.error });
     },
   },
   routers: {
