@@ -37,7 +37,10 @@ export interface OverlayConfig {
    * @defaultValue 300,000 ms (our choice: it gets the last ten minutes of rumors on return, so a mistake loses none)
    */
   readonly dismissedMs: number;
-  /** The most neighbours that are leaves. @defaultValue 10 peers (our choice: two of three peers may be leaves) */
+  /**
+   * With this many leaves, a member refuses a leaf's request of low priority. The node's links bound the others.
+   * @defaultValue 10 peers (our choice: two of three peers may be leaves)
+   */
   readonly maxLeaves: number;
   /**
    * How long a Join or Neighbor request may go unanswered, dial included.

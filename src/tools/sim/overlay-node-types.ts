@@ -42,6 +42,7 @@ export const INPUT_CODES: Readonly<Record<OverlayInput['type'] | OverlayMessage[
   LeaveRequested: 9,
   Dismissed: 18,
   SilenceNoticed: 19,
+  Introduced: 20,
   Join: 10,
   JoinReply: 11,
   ForwardJoin: 12,

@@ -9,7 +9,7 @@ import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import type { Random } from '../../../base/random.ts';
 import { MAX_CONTACTS, type OverlayConfig } from '../config.ts';
 import { jittered, pick } from '../random-choice.ts';
-import type { OverlayContact, Generation, OverlayTimer, Priority } from '../messages.ts';
+import type { OverlayContact, Generation, OverlayRole, OverlayTimer, Priority } from '../messages.ts';
 import type { StepContext } from '../step-context.ts';
 import type { PartialViews } from '../views/partial-views.ts';
 import { PendingRequests, type PendingRequest } from './pending-requests.ts';
@@ -29,6 +29,8 @@ export class NeighborSearch {
   readonly #avoided = new Set<PeerId>();
   /** Peers to send a Join to, one after another. At most 8. */
   #joinQueue: OverlayContact[] = [];
+  /** The member that has last evicted this node, until this node has enough neighbours again. */
+  #evictor: OverlayContact | undefined;
   #redirects = 0;
   #generation: Generation;
   #repairDelayMs: number;
@@ -57,12 +59,16 @@ export class NeighborSearch {
   }
 
   /** Sends a Join or a Neighbor request. The caller has checked {@link mayAsk}. */
-  ask(contact: OverlayContact, purpose: PendingRequest['purpose'], priority: Priority): void {
-    const { role, me } = this.#views;
+  ask(
+    contact: OverlayContact,
+    purpose: PendingRequest['purpose'],
+    priority: Priority,
+    role: OverlayRole = this.#views.role,
+  ): void {
     this.#generation = (this.#generation + 1) % U32;
     const generation = this.#generation;
     this.requests.add({ contact, generation, purpose, priority, sinceMs: this.#step.nowMs });
-    const about = { generation, leaf: role === 'leaf', record: me.record };
+    const about = { generation, leaf: role === 'leaf', record: this.#views.me.record };
     this.#step.perform({
       type: 'Connect',
       to: contact,
@@ -80,7 +86,26 @@ export class NeighborSearch {
     offer: OverlayContact | null = null,
   ): OverlayContact | null {
     this.#repairDelayMs = this.#config.repairFirstMs;
-    return this.#views.link(contact, leaf, generation, isProbed, offer);
+    const displaced = this.#views.link(contact, leaf, generation, isProbed, offer);
+    if (!this.#isShort) this.#evictor = undefined;
+    return displaced;
+  }
+
+  /**
+   * Turns to members that a rendezvous has named. Even a node with enough neighbours asks one of them, since they may
+   * be the other half of a partition.
+   */
+  introduced(contacts: readonly OverlayContact[]): void {
+    const strangers = this.#views.integrate(contacts).filter((contact) => this.mayAsk(contact));
+    const [first] = strangers;
+    if (first === undefined) return;
+    if (this.#views.active.members.length === 0) return this.join(strangers);
+    this.ask(first, 'probe', 'probe');
+    if (this.#isShort) this.fill();
+  }
+
+  evictedBy(contact: OverlayContact): void {
+    this.#evictor = contact;
   }
 
   /** Joins through one of these peers. */
@@ -99,8 +124,9 @@ export class NeighborSearch {
     this.#joinNext();
   }
 
-  /** A peer accepted our Join. */
-  joined(): void {
+  /** A peer accepted our Join. A leaf is no way into the overlay, so the Join then goes on. */
+  joined(isAtLeaf: boolean): void {
+    if (isAtLeaf) return this.#joinNext();
     this.#joinQueue = [];
     // ForwardJoins find neighbours only in a large topic, and never for a leaf.
     if (this.#views.role === 'leaf' || this.#views.isSmall) this.fill();
@@ -166,8 +192,11 @@ export class NeighborSearch {
 
   /** Whether the search can slow down. In a small topic nearly all views are full, and a peer with a free slot asks. */
   get #hasEnoughNeighbors(): boolean {
-    const { isSmall, active } = this.#views;
-    return isSmall && active.members.length >= ENOUGH_NEIGHBORS;
+    return this.#views.isSmall && !this.#isShort;
+  }
+
+  get #isShort(): boolean {
+    return this.#views.active.members.length < ENOUGH_NEIGHBORS;
   }
 
   onRequestsTimer(): void {
@@ -182,9 +211,21 @@ export class NeighborSearch {
   /** A request got no answer, so the next peer is asked. `mayLive`: the silent peer stays in the passive view. */
   failed({ contact, purpose }: PendingRequest, mayLive: boolean): void {
     if (mayLive) this.avoid(contact.peer);
-    else this.#views.passive.remove(contact.peer);
+    else this.#unreachable(contact.peer);
     if (purpose === 'join') this.#joinNext();
     else this.fill();
+  }
+
+  /**
+   * An eviction assumes that the evicted node can dial other members. If it cannot, as among firewalls, it returns as a
+   * leaf. As a member it would evict the next one, for ever (test/rules.md#leaves).
+   */
+  #unreachable(peer: PeerId): void {
+    const evictor = this.#evictor;
+    this.#views.passive.remove(peer);
+    this.#evictor = undefined;
+    if (evictor !== undefined && evictor.peer !== peer && this.#isShort && this.mayAsk(evictor))
+      this.ask(evictor, 'return', 'high', 'leaf');
   }
 
   clear(): void {

@@ -7,9 +7,9 @@ export interface PendingRequest {
   readonly generation: Generation;
   /**
    * Why the request was sent. `join` is a Join. The others are Neighbor requests: `fill` for a free slot, `welcome` at
-   * the end of a ForwardJoin, `probe` for an entry of the address book.
+   * the end of a ForwardJoin, `probe` for an entry of the address book, `return` to the member that evicted this node.
    */
-  readonly purpose: 'join' | 'fill' | 'welcome' | 'probe';
+  readonly purpose: 'join' | 'fill' | 'welcome' | 'probe' | 'return';
   readonly priority: Priority;
   readonly sinceMs: number;
 }

@@ -31,7 +31,7 @@ export class ActiveView {
   readonly #members: NeighborLink[] = [];
   /** The ids of `#members`, in the same order, for a quick search. */
   readonly #peers: PeerId[] = [];
-  /** Neighbours that are leaves, oldest first. At most `maxLeaves`. */
+  /** Neighbours that are leaves, oldest first. Each has a link, so `limits.maxLinks` bounds them. */
   readonly #leaves: NeighborLink[] = [];
 
   constructor(config: OverlayConfig, random: Random) {
