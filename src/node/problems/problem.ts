@@ -4,7 +4,7 @@
  * Each kind has its own room, so that a peer cannot crowd out the errors of this node's code.
  * - `own`: no peer had a part in it.
  * - `handler`: this node's code failed at a peer's message.
- * - `peer`: the app cannot read a peer's message.
+ * - `peer`: the app cannot read a peer's message, or cannot reach the members of its topic.
  * - `loss`: messages are gone.
  * - `risk`: something may be gone, or was handed back to the app. Only `explain` shows it.
  * - `handshake`: strangers can cause it, so only `explain` shows it, and only until a link succeeds.

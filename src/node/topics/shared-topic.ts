@@ -4,6 +4,7 @@ import type { Agent, AgentEvent, MarkedData, Publication } from '../../base/agen
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
+import type { AloneReason } from '../../network/peers/node-events.ts';
 import { SubscriptionFanOut } from './subscription-fan-out.ts';
 import { idOf, type TopicMessage } from './topic-message-format.ts';
 import type { Published, TopicEvent } from './topic-types.ts';
@@ -59,7 +60,7 @@ export interface TopicsPort {
 /** The events that all handles of a topic emit. */
 export type SharedEvent = Extract<
   TopicEvent,
-  { type: 'NeighborUp' | 'NeighborDown' | 'Refused' | 'Missed' | 'Undelivered' }
+  { type: 'NeighborUp' | 'NeighborDown' | 'Alone' | 'Refused' | 'Missed' | 'Undelivered' }
 >;
 
 /** The messages that a topic has accepted and not yet emitted, at the moment when a bridge begins to close. */
@@ -91,6 +92,8 @@ export class SharedTopic {
   #closing: Promise<void> | undefined;
   #awaitingNeighbor: Promise<readonly PeerId[]> | undefined;
   #wasJoined = false;
+  /** The last event `Alone`, until a neighbour comes. */
+  #alone: SharedEvent | undefined;
   /** False once the topic is closing and its bridges have copied their last messages. */
   #isPublishing = true;
   /** True once the topic is closing and the app's subscriptions to it receive no new messages. */
@@ -135,6 +138,11 @@ export class SharedTopic {
     return [...this.#refusals.values()];
   }
 
+  /** The event `Alone`, if it still holds. */
+  get isolation(): readonly SharedEvent[] {
+    return this.#alone === undefined ? [] : [this.#alone];
+  }
+
   /** Whether the topic has ever had a neighbour. */
   get wasJoined(): boolean {
     return this.#wasJoined;
@@ -147,6 +155,11 @@ export class SharedTopic {
   /** Notes why the overlay dropped a neighbour, whose subscription ends soon afterwards. */
   neighborDown(peer: PeerId, reason: string): void {
     if (this.neighbors.includes(peer)) this.#reasons.set(peer, reason);
+  }
+
+  alone(reason: AloneReason): void {
+    this.#alone = { type: 'Alone', reason };
+    this.#events.next(this.#alone);
   }
 
   /** Keeps the topic open until `holder` is released. */
@@ -274,6 +287,7 @@ export class SharedTopic {
 
   #up(peer: PeerId): void {
     this.#wasJoined = true;
+    this.#alone = undefined;
     this.#reasons.delete(peer);
     this.#events.next({ type: 'NeighborUp', peer });
   }

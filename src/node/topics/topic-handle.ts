@@ -177,6 +177,7 @@ export class TopicHandle implements Topic {
       ...(joined ? [{ type: 'Joined' } as const] : []),
       ...neighbors.map((peer) => ({ type: 'NeighborUp', peer }) as const),
       ...this.#shared.refusals(),
+      ...this.#shared.isolation,
     ];
     const withJoined = (event: SharedEvent): TopicEvent[] => {
       const first = !joined && event.type === 'NeighborUp';

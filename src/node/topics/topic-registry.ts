@@ -2,6 +2,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
+import type { AloneReason } from '../../network/peers/node-events.ts';
 import type { SharedTopic, TopicsPort } from './shared-topic.ts';
 import type { JoinOptions, Topic } from './topic-types.ts';
 
@@ -24,6 +25,8 @@ export class TopicRegistry {
     const { checkJoin, SharedTopic: Shared, TopicHandle } = await load();
     const options = await checkJoin(given, this.#port.limits);
     if (this.#closed) throw closed();
+    // Before the overlay starts, which forgets the members in a private network that nothing names.
+    const disconnect = this.#port.contact(options.bootstrap);
     const shared = this.#shared(options.name, Shared);
     // Keeps the topic open until there is a handle, even if others leave.
     const joining = {};
@@ -31,9 +34,12 @@ export class TopicRegistry {
     try {
       await shared.ready();
       if (shared.isClosed) throw closed();
-      const handle = new TopicHandle(shared, options, this.#port.limits, this.#port.contact(options.bootstrap));
+      const handle = new TopicHandle(shared, options, this.#port.limits, disconnect);
       shared.hold(handle);
       return handle;
+    } catch (error) {
+      disconnect();
+      throw error;
     } finally {
       void shared.release(joining);
     }
@@ -42,6 +48,11 @@ export class TopicRegistry {
   /** Tells a topic why its overlay dropped a neighbour. */
   neighborDown(name: string, peer: PeerId, reason: string): void {
     this.#joined.get(name)?.neighborDown(peer, reason);
+  }
+
+  /** Tells a topic why it has no neighbour. */
+  alone(name: string, reason: AloneReason): void {
+    this.#joined.get(name)?.alone(reason);
   }
 
   /** Leaves all topics. Safe to call twice. */

@@ -2,6 +2,7 @@
 import type { Observable } from 'rxjs';
 import type { Publication } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { AloneReason } from '../../network/peers/node-events.ts';
 import type { TopicSubscription } from './buffered-topic-subscription.ts';
 
 /** Options of `node.join`. */
@@ -61,6 +62,11 @@ export type TopicEvent =
    * `reason` says how its link ended.
    */
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: string }
+  /**
+   * The topic has had no neighbour for ten seconds. The event comes again if the reason changes, and a later subscriber
+   * gets it while it holds. The first member of a topic is alone, too, so it need not be a fault.
+   */
+  | { readonly type: 'Alone'; readonly reason: AloneReason }
   /**
    * This node gets no messages of the topic from the peer, which has as many subscriptions of this node as it allows
    * (`overloaded`). The node asks again on their next link.

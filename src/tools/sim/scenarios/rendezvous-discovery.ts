@@ -103,7 +103,7 @@ export function runStrangers(options: ScenarioOptions): ScenarioOutcome<Stranger
       return new Member(network, node, random.fork(`member ${node.index}`), isInTopic);
     });
     network.input(index, { type: 'Started', role: 'member', record: undefined });
-    introductions.seeks(network.contactOf(index).peer, true, false);
+    introductions.seeks(network.contactOf(index).peer, { isDialable: true, isPal: false });
     if (!isIntroducing) introduce();
   };
 

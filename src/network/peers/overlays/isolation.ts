@@ -1,0 +1,52 @@
+/**
+ * Says why a node has no neighbour in an open topic. It holds only the evidence since the last neighbour, and knows a
+ * member only by a relay's word: the address book also lists those who have left. Sans-I/O.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { AloneReason } from '../node-events.ts';
+
+/** How long introduced members may stay unreached before that is a fault (our choice: several dials of each). */
+export const UNREACHED_MS = 60_000;
+
+/** Whether a node that the user named in `bootstrap` has a link. `unnamed`: there is none, but a pal has a link. */
+export type BootstrapState = 'linked' | 'unlinked' | 'refused' | 'unnamed';
+
+export class Isolation {
+  /** For each linked relay whose last answer had members, when it first named some. */
+  readonly #introducedMs = new Map<PeerId, number>();
+  #failure: 'dials-failed' | 'refused' | undefined;
+  #isReported = false;
+
+  /** A request to a peer has had no answer, or a member has refused it. */
+  failed(how: 'dials-failed' | 'refused'): void {
+    this.#failure = how;
+  }
+
+  /**
+   * A relay has answered. A member who closes a page just after an introduction is not named again, and so is no fault.
+   * @returns whether members have now been there, and unreached, for a minute. True at most once
+   */
+  introduced(relay: PeerId, members: number, nowMs: number): boolean {
+    if (members === 0) {
+      this.#introducedMs.delete(relay);
+      return false;
+    }
+    if (this.#introducedMs.size === 0) this.#failure = undefined;
+    const sinceMs = this.#introducedMs.get(relay) ?? nowMs;
+    this.#introducedMs.set(relay, sinceMs);
+    if (this.#isReported || this.#failure === undefined || nowMs - sinceMs < UNREACHED_MS) return false;
+    this.#isReported = true;
+    return true;
+  }
+
+  linkDown(peer: PeerId): void {
+    this.#introducedMs.delete(peer);
+  }
+
+  /** @param hasRelay whether a linked host says who is in the topic */
+  reason(bootstrap: BootstrapState, hasRelay: boolean): AloneReason {
+    if (bootstrap === 'refused') return 'refused';
+    if (bootstrap === 'unlinked') return 'no-bootstrap-link';
+    return hasRelay && this.#introducedMs.size === 0 ? 'nobody-else' : (this.#failure ?? 'nobody-else');
+  }
+}
