@@ -6,6 +6,7 @@ import type {
   ConnectionEffect,
   ConnectionInput,
   ConnectionManagerOptions,
+  ReservationEnd,
 } from '../../../../src/network/peers/connections/connection-manager-types.ts';
 import { ConnectionManager } from '../../../../src/network/peers/connections/connection-manager.ts';
 import { seededRandom, type Random } from '../../../../src/base/random.ts';
@@ -407,7 +408,7 @@ describe('relay reservations', () => {
     peer,
     address: `${at}/to/us`,
   });
-  const closes = (peer: PeerId, why: 'refused' | 'broken', at?: string): ConnectionInput => ({
+  const closes = (peer: PeerId, why: ReservationEnd, at?: string): ConnectionInput => ({
     type: 'ReservationClosed',
     peer,
     address: at === undefined ? undefined : `${at}/to/us`,
@@ -434,6 +435,38 @@ describe('relay reservations', () => {
       `Found ${ADDRESS} ann`,
       'Reserve ann',
     ]);
+  });
+
+  test('a node that our user named is asked also if two pals have given us reservations', () => {
+    const story = new Story().befriends(ann, AT_ANN).befriends(bob, AT_BOB);
+    story.did();
+    expect(relayAddresses(story.needs(ADDRESS).links(cat, ADDRESS).finds(ADDRESS, cat))).toContain('Reserve cat');
+  });
+
+  test('pals in a private network take no place of a public one', () => {
+    const story = new Story().befriends(ann, 'ws://192.168.1.5').befriends(bob, 'ws://192.168.1.6');
+    story.did();
+    expect(relayAddresses(story.befriends(dan, 'ws://192.168.1.7').befriends(cat, AT_CAT))).toEqual(['Reserve cat']);
+  });
+
+  test('a reservation that has held for five seconds resets the back-off', () => {
+    const story = new Story().befriends(ann, AT_ANN);
+    const waitsMs = [1, 2, 3].map(() => {
+      story.happens(opens(ann, AT_ANN)).pass(5_000).happens(closes(ann, 'broken', AT_ANN)).did();
+      return story.untilNext();
+    });
+    expect(waitsMs).toEqual([666, 666, 666]);
+  });
+
+  test.each([
+    { end: opens(ann, ADDRESS), standing: 'relay' },
+    { end: closes(ann, 'refused'), standing: 'relay' },
+    { end: closes(ann, 'forbidden'), standing: 'other' },
+  ])('a named node counts as $standing after $end.type $end.why', ({ end, standing }) => {
+    const story = new Story().needs(ADDRESS).links(ann, ADDRESS).finds(ADDRESS, ann);
+    expect(story.people.standingAt(ann)).toBe('reserving');
+    expect(story.happens(end).people.standingAt(ann)).toBe(standing);
+    expect(story.adds(ann).people.standingAt(ann)).toBe('other');
   });
 
   test('a peer that refused is asked again after half an hour, or when it adds us', () => {
