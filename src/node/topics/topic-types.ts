@@ -13,8 +13,8 @@ export interface JoinOptions {
    */
   readonly name: string;
   /**
-   * Addresses of members, such as `ws://203.0.113.7:7700`. One is enough. The node stays connected to them. Without
-   * any, it waits for others to connect.
+   * Addresses of members or relays, such as `ws://203.0.113.7:7700`. One is enough. The node stays connected to them.
+   * Without any, it waits for others to connect.
    */
   readonly bootstrap?: readonly string[];
   /**
