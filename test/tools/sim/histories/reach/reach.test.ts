@@ -60,6 +60,17 @@ test.each([
   expect(log.filter((line) => line.includes('"evicted"') && parseFloat(line) >= fromSeconds)).toEqual([]);
 });
 
+test.each(['both', 'tell'] as const)(
+  '40 pages wait at a node that then opens their app with the way %s',
+  async (way) => {
+    const topics = { app: way === 'tell' ? 'hear' : 'both' } as const;
+    const users = Array.from({ length: 40 }, (_, at) => user(`U${at}`, 'page', 1 + at, { topics }));
+    const steps: Step[] = [{ do: 'start', host: 'S' }, ...users.flatMap(arrive), { do: 'open', host: 'S' }];
+    const log = await logOf([{ ...MEMBER, topics: { app: way } }, ...users], steps);
+    expect(log.filter((line) => line.includes(' S {"type":"neighbor-up"'))).toHaveLength(40);
+  },
+);
+
 describe('pages at a relay', () => {
   const others = Array.from({ length: 20 }, (_, at) =>
     user(`O${at}`, 'page', 10 + at, { topics: { [`app${at}`]: 'both' } }),
