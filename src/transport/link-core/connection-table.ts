@@ -11,6 +11,8 @@ import type { ConnectionId, LinkLimits } from './inputs-and-effects.ts';
  * because the node may be closing.
  */
 const DRAIN_MS = { losing: 30_000, leaving: 2_000 };
+/** A whole dial may take this many times `handshakeTimeoutMs` (our choice: a lookup, TCP, upgrade and handshake). */
+const MAX_DIAL_TIMEOUTS = 4;
 
 /**
  * `dialling`, `accepted`: outbound or inbound, not authenticated yet. `linked`: the peer's link uses it. `losing`:
@@ -32,6 +34,8 @@ export interface ConnectionState {
   stage: Stage;
   /** When the connection entered the current stage of its life cycle, such as `dialling` or `linked`. */
   sinceMs: number;
+  /** When a dial began its current step. `Infinity` during a lookup, which the resolver's own timeout ends. */
+  stepSinceMs: number;
   /** Frames received up to the last reading. */
   frames: number;
   heardAtMs: number;
@@ -56,7 +60,7 @@ const EXPIRING = ['dialling', 'accepted', 'losing', 'leaving'] as const;
 export class ConnectionTable {
   readonly #limits: LinkLimits;
   readonly #byId = new Map<ConnectionId, ConnectionState>();
-  /** The connections of each stage, oldest first. A stage has one timeout, so its first connection expires first. */
+  /** The connections of each stage, oldest first. The first expires first, except among those that are `dialling`. */
   readonly #stages: Readonly<Record<Stage, Set<ConnectionState>>> = {
     dialling: new Set(),
     accepted: new Set(),
@@ -92,6 +96,7 @@ export class ConnectionTable {
       isRelayed: false,
       stage,
       sinceMs: nowMs,
+      stepSinceMs: nowMs,
       frames: 0,
       heardAtMs: nowMs,
       pingedAtMs: undefined,
@@ -113,6 +118,12 @@ export class ConnectionTable {
     connection.sinceMs = nowMs;
   }
 
+  /** Gives a dial the time for its next step. Inbound connections get none, or a slow caller could hold a slot. */
+  progressed(id: ConnectionId, isResolving: boolean, nowMs: number): void {
+    const connection = this.#byId.get(id);
+    if (connection?.stage === 'dialling') connection.stepSinceMs = isResolving ? Infinity : nowMs;
+  }
+
   forget(connection: ConnectionState): void {
     this.#byId.delete(connection.id);
     this.#stages[connection.stage].delete(connection);
@@ -132,12 +143,14 @@ export class ConnectionTable {
 
   /** When the next connection expires. */
   get earliestMs(): number {
-    const firsts = EXPIRING.map((stage) => first(this.#stages[stage]));
-    return Math.min(...firsts.map((connection) => (connection === undefined ? Infinity : this.#expiresMs(connection))));
+    const firsts = EXPIRING.flatMap((stage) => first(this.#stages[stage]) ?? []);
+    return Math.min(...[...firsts, ...this.#stages.dialling].map((connection) => this.#expiresMs(connection)));
   }
 
-  #expiresMs({ stage, sinceMs }: ConnectionState): number {
-    return sinceMs + (stage === 'losing' || stage === 'leaving' ? DRAIN_MS[stage] : this.#limits.handshakeTimeoutMs);
+  #expiresMs({ stage, sinceMs, stepSinceMs }: ConnectionState): number {
+    if (stage === 'losing' || stage === 'leaving') return sinceMs + DRAIN_MS[stage];
+    const { handshakeTimeoutMs } = this.#limits;
+    return Math.min(stepSinceMs + handshakeTimeoutMs, sinceMs + MAX_DIAL_TIMEOUTS * handshakeTimeoutMs);
   }
 }
 

@@ -42,6 +42,10 @@ export type LinkInput =
   | { readonly type: 'Woken'; readonly readings: readonly Reading[] }
   /** A request to dial an address, without retries. The connection id is a new one, from `LinkCore.nextId`. */
   | { readonly type: 'DialRequested'; readonly connection: ConnectionId }
+  /** A dial has begun its next step: the lookup of a name, or else a wait for the other end. */
+  | { readonly type: 'DialProgressed'; readonly connection: ConnectionId; readonly isResolving: boolean }
+  /** Another dial has reached the peer first. */
+  | { readonly type: 'DialCancelled'; readonly connection: ConnectionId }
   /** An inbound connection, with a new id. `hostPrefix` is "" if unknown. `relayHost` is set if it is relayed. */
   | {
       readonly type: 'Accepted';

@@ -106,6 +106,10 @@ export class LinkCore {
         return this.#onWoken(input.readings);
       case 'DialRequested':
         return this.#onDialRequested(input.connection);
+      case 'DialProgressed':
+        return this.#context.connections.progressed(input.connection, input.isResolving, this.#context.nowMs);
+      case 'DialCancelled':
+        return this.#onDialCancelled(input.connection);
       case 'Accepted':
         return this.#onAccepted(input.connection, input.hostPrefix, input.relayHost);
       case 'Authenticated':
@@ -138,6 +142,11 @@ export class LinkCore {
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'full' });
     connections.add(id, 'dialling', nowMs);
     this.#context.emit({ type: 'Dial', connection: id });
+  }
+
+  #onDialCancelled(id: ConnectionId): void {
+    const connection = this.#context.connections.get(id);
+    if (connection?.stage === 'dialling') this.#cut(connection, DUPLICATE);
   }
 
   #onAccepted(id: ConnectionId, hostPrefix: string, relayHost: string | undefined): void {

@@ -9,7 +9,7 @@ import { isRelayAddress } from '../address/url-paths.ts';
 import { SecureChannel, type ChannelListener } from '../channel/channel.ts';
 import { handshakeError, type ChannelFault } from '../channel/failure-reasons.ts';
 import type { ConnectionId } from '../link-core/inputs-and-effects.ts';
-import { unreachable, type Connection, type Listening } from '../transport.ts';
+import { unreachable, type Connection, type DialStep, type Listening } from '../transport.ts';
 import { StaticKey, transportSecret } from './static-key.ts';
 import type { LinksOptions, Vetted } from './options.ts';
 import type { LinkEventQueue } from './link-event-queue.ts';
@@ -58,6 +58,8 @@ export interface ConnectionIoAdapterPort {
   listenerFor(connection: OpenConnection): Omit<ChannelListener, 'onClose'>;
   /** Called when a socket closed or a dial failed. The connection is forgotten, and the handler calls `report`. */
   onGone(connection: OpenConnection, reason: string, error: HearsayError | undefined): void;
+  /** A dial has begun a step. It may be called from within {@link ConnectionIoAdapter.dial}. */
+  onStep(connection: OpenConnection, step: DialStep): void;
   isUp(peer: PeerId): boolean;
   isClosing(): boolean;
 }
@@ -96,6 +98,13 @@ export class ConnectionIoAdapter {
   /** The authenticated connections to a peer. */
   of(peer: PeerId): readonly OpenConnection[] {
     return [...this.#connections.values()].filter(({ channel }) => channel?.peer === peer);
+  }
+
+  /** The pending dials of a peer that have yet to send the last message of the handshake, so it cannot use them. */
+  earlyDialsOf(peer: PeerId): readonly OpenConnection[] {
+    return [...this.#connections.values()].filter(
+      ({ address, expected, channel }) => address !== undefined && expected === peer && channel?.peer === undefined,
+    );
   }
 
   /** Traffic of all connections, open and closed. */
@@ -138,11 +147,13 @@ export class ConnectionIoAdapter {
     } = connection;
     if (socket !== undefined) return this.shakeHands(connection, socket);
     const vetted = (connection.vet ? this.#options.vet?.(connection.expected, address) : undefined) ?? ALLOWED;
+    const onStep = (step: DialStep): void => this.#port.onStep(connection, step);
     const dialling = vetted.ok
-      ? this.#transports.dial(address, connection.expected, signal, vetted.admits)
+      ? this.#transports.dial(address, connection.expected, signal, vetted.admits, onStep)
       : Promise.reject(notDialled(address));
     const dialled = await dialling.catch((error: HearsayError) => error);
     if (dialled instanceof HearsayError) return this.#gone(connection, 'unreachable', dialled);
+    onStep('connecting');
     if (!signal.aborted) return this.shakeHands(connection, dialled);
     dialled.terminate();
     this.#gone(connection, 'aborted', unreachable(address, signal.reason));

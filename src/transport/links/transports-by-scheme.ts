@@ -4,7 +4,14 @@ import type { PeerId } from '../../base/ids.ts';
 import { parseAddress } from '../address/address.ts';
 import { isBrokerAddress } from '../address/url-paths.ts';
 import { handshakeError } from '../channel/failure-reasons.ts';
-import { unreachable, type Connection, type Listening, type Transport, type Visitor } from '../transport.ts';
+import {
+  unreachable,
+  type Connection,
+  type DialStep,
+  type Listening,
+  type Transport,
+  type Visitor,
+} from '../transport.ts';
 
 export class TransportsByScheme {
   readonly #transports = new Map<string, Transport>();
@@ -35,11 +42,12 @@ export class TransportsByScheme {
     expected: PeerId | undefined,
     signal: AbortSignal,
     admits?: (ip: string) => boolean,
+    onStep?: (step: DialStep) => void,
   ): Promise<Connection> {
     const { url, scheme, peer } = parseAddress(address);
     if (peer !== undefined && peer !== expected) throw handshakeError({ reason: 'wrong-peer' }, address);
     try {
-      return await this.#serving(scheme, address).dial(url, signal, admits);
+      return await this.#serving(scheme, address).dial(url, signal, admits, onStep);
     } catch (cause) {
       throw cause instanceof HearsayError ? cause : unreachable(address, cause);
     }

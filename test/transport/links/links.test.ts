@@ -162,6 +162,8 @@ describe('connect', () => {
     await network.transport('mallory').listen('memory://silence', () => undefined);
     expect(await errorOf(ann.links.connect('memory://garbage'))).toMatchObject({ value: 'not-hearsay' });
     const slow = errorOf(ann.links.connect('memory://silence'));
+    // The handshake's time begins once the socket is open.
+    await settle();
     await time.pass(4990);
     expect(ann.events).toEqual(['dial failed memory://garbage']);
     await time.pass(10);

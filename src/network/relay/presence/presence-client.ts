@@ -31,8 +31,8 @@ export class PresenceClient {
     return {
       schemes: inner.schemes,
       listen: (...all) => inner.listen(...all),
-      dial: (address, signal, admits) => {
-        const dial = (): Promise<Connection> => inner.dial(address, signal, admits);
+      dial: (address, signal, ...others) => {
+        const dial = (): Promise<Connection> => inner.dial(address, signal, ...others);
         const path = pathSuffixIn(address);
         const url = address.slice(0, -path.length);
         const call = isRelayAddress(address) && this.#mayAsk(url) ? reservationIdIn(path) : undefined;
