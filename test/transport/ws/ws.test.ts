@@ -690,9 +690,25 @@ describe('names', () => {
     expect(connection.remoteHost).toBe('127.0.0.1');
     connection.terminate();
   });
+
+  test('a name has replicas only at a port where the transport listens', async () => {
+    const transport = wsTransport();
+    const listening = await transport.listen('ws://127.0.0.1:0', () => undefined);
+    expect(await transport.replicasOf?.(named(listening), never)).toEqual([]);
+    await listening.close();
+    expect(transport.replicasOf?.(named(listening), never)).toBeUndefined();
+  });
 });
 
 describe('wss', () => {
+  test('a dial reports the ends of the handshakes of TCP and of TLS', async () => {
+    const server = await serve({ tls: TLS }, 'wss://127.0.0.1:0');
+    const steps: string[] = [];
+    const transport = wsTransport({ tls: { ca: TLS.cert } });
+    (await transport.dial(server.address, never, undefined, (step) => steps.push(step))).terminate();
+    expect(steps).toEqual(['connecting', 'connecting']);
+  });
+
   test('a wss address works with a certificate and its authority', async () => {
     const server = await serve({ tls: TLS }, 'wss://127.0.0.1:0');
     const accepted = server.next();
