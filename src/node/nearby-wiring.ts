@@ -21,7 +21,7 @@ export function createNearby(
   const name = (): string => node.name;
   const isLocal =
     listen.length > 0 && listen.every((address) => privateNetworkOf(parseAddress(address).host) === 'loopback');
-  return makeNearby({
+  const search = makeNearby({
     id: node.id,
     clock,
     get name() {
@@ -39,4 +39,10 @@ export function createNearby(
     run,
     failed: (error) => events.emit({ type: 'nearby-failed', error }),
   });
+  events.stream.subscribe((event) => {
+    if (event.type === 'neighbor-down' || (event.type === 'link-down' && networkLayer.isPal(event.peer)))
+      search.missed();
+    if (event.type === 'dial-failed') search.dialFailed();
+  });
+  return search;
 }

@@ -22,6 +22,8 @@ const RESEND_MS = 1_000;
 const ANNOUNCE_INTERVAL_MS = 250;
 /** The least time between two queries (our choice: few are needed, since a pal that arrives announces itself). */
 const QUERY_INTERVAL_MS = 1_000;
+/** Failed dials repeat a query at doubling intervals (RFC 6762, 5.2), up to this (our choice: as for redials). */
+const MAX_REQUERY_MS = 60_000;
 /** The query interval during a search for people. A person who has not answered for `GONE_MS` leaves the list. */
 const LOOK_INTERVAL_MS = 10_000;
 const GONE_MS = 35_000;
@@ -61,6 +63,7 @@ export type NearbyInput =
     }
   /** A pal has no link, a topic has no neighbour, or this node changed networks. */
   | { readonly type: 'Missed' }
+  | { readonly type: 'DialFailed' }
   | { readonly type: 'TopicOpened' }
   /** The user started or stopped searching the LAN for new people. */
   | { readonly type: 'LookChanged'; readonly isLooking: boolean }
@@ -106,6 +109,7 @@ export class DiscoveryCore {
   #queryAtMs = Infinity;
   #queriesLeft = 0;
   #queriedMs = -Infinity;
+  #missedMs = -Infinity;
   #isLooking = false;
   /** Blinded ids seen so far, each with the pal that it matched, if any. */
   readonly #known = new Map<string, SeenBlindedId>();
@@ -140,6 +144,8 @@ export class DiscoveryCore {
         return this.#onAnnouncement(input.host, input.announcement, input.isGone);
       case 'Missed':
         return this.#onMissed();
+      case 'DialFailed':
+        return this.#onDialFailed();
       case 'TopicOpened':
         // Rotation is delayed, because several topics often open at once and one new announcement covers all.
         this.#rotateAtMs = Math.min(this.#rotateAtMs, this.#nowMs + RESEND_MS);
@@ -163,7 +169,17 @@ export class DiscoveryCore {
   #onMissed(): void {
     for (const [disguise, { peer }] of this.#known) if (peer === undefined) this.#known.delete(disguise);
     this.#seenTags.clear();
-    if (this.#port.missing().length + this.#port.lonely().length > 0) this.#query(SEND_COUNT);
+    this.#missedMs = this.#nowMs;
+    if (this.#lacksAnybody) this.#query(SEND_COUNT);
+  }
+
+  #onDialFailed(): void {
+    const pauseMs = Math.min(MAX_REQUERY_MS, Math.max(0, this.#queriedMs - this.#missedMs));
+    if (this.#nowMs - this.#queriedMs >= pauseMs && this.#lacksAnybody) this.#query(1);
+  }
+
+  get #lacksAnybody(): boolean {
+    return this.#port.missing().length + this.#port.lonely().length > 0;
   }
 
   #onLookChanged(isLooking: boolean): void {

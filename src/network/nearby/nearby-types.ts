@@ -81,6 +81,8 @@ export interface Nearby {
   start(): Promise<void>;
   /** Queries the network again, because a pal has no link or a topic has lost a neighbour. */
   missed(): void;
+  /** Queries again now and then: a new network may pass no packets at first. */
+  dialFailed(): void;
   topicOpened(): void;
   close(): Promise<void>;
 }

@@ -72,6 +72,10 @@ class MdnsNearby implements Nearby {
     if (this.#port.showsPals) this.#step({ type: 'Missed' });
   }
 
+  dialFailed(): void {
+    if (this.#port.showsPals) this.#step({ type: 'DialFailed' });
+  }
+
   topicOpened(): void {
     if (this.#port.showsPals) this.#step({ type: 'TopicOpened' });
   }

@@ -13,6 +13,7 @@ export function makeNearby({ showsPals }: NearbyPort): Nearby {
     people$: new Observable((subscriber) => subscriber.error(error())),
     start: () => (showsPals ? Promise.reject(error()) : Promise.resolve()),
     missed: () => undefined,
+    dialFailed: () => undefined,
     topicOpened: () => undefined,
     close: () => Promise.resolve(),
   };

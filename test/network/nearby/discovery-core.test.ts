@@ -68,6 +68,18 @@ describe('announcements of this node', () => {
 });
 
 describe('pals', () => {
+  test.each([
+    [[BOB], [2, 4, 8, 16, 32, 64, 124, 184]],
+    [[], []],
+  ])('while %j are missing, a failed dial each second repeats the query after %j s', (missing, expected) => {
+    const { step } = neighbourhood(missing);
+    step({ type: 'Missed' });
+    step({ type: 'TimerFired' }, 1_000);
+    const seconds = Array.from({ length: 200 }, (_, at) => at + 2);
+    const asks = (second: number): boolean => only(step({ type: 'DialFailed' }, 1_000 * second), 'Query').length > 0;
+    expect(seconds.filter(asks)).toEqual(expected);
+  });
+
   test('a pal is dialled where it announces itself, and again after five seconds', () => {
     const { step } = neighbourhood();
     const announced = told(2, { disguise: disguise(BOB) });
