@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { afterEach, expect, test } from '@jest/globals';
 import { freePort, PASSWORD, startPgBouncer } from '../../../../bench/lib/postgres.js';
 import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
-import { wsTransport } from '../../../../src/index.ts';
+import { createNode, wsTransport } from '../../../../src/index.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { readPages } from '../../../support/markdown.ts';
 import { befriend, next, TestNetwork, type Remains } from '../../../support/nodes.ts';
@@ -68,6 +68,30 @@ test('a node finds its friends at both instances without a redial', async () => 
   await until(() => node.peers.length > friends.length, node.events$);
   expect(node.peers).toEqual(expect.arrayContaining(friends.map(({ id }) => id)));
 });
+
+test.each(['directly', 'through PgBouncer in transaction mode'])(
+  'room mates meet at two instances that reach the database %s',
+  async (way) => {
+    const pooler = way === 'directly' ? undefined : await startPgBouncer(postgres);
+    cleanups.push(() => pooler?.stop());
+    const database = through(pooler ?? postgres, await newDatabase());
+    const balancer = await balance();
+    const [a, b] = await Promise.all([instance(database), instance(database)]);
+    const enter = async (relay: Relay) => {
+      balancer.targets = [relay.port];
+      const options = { listen: false, direct: false, bootstrap: balancer.options.keepers } as const;
+      const node = await createNode({ ...options, dir: newDir() });
+      cleanups.push(() => node.close());
+      const topic = await node.join({ name: 'chess' });
+      await until(() => node.addresses.length > 0, node.events$);
+      return { node, topic };
+    };
+    const [ann, bob] = [await enter(a), await enter(b)];
+    await until(() => bob.topic.neighbors.includes(ann.node.id), bob.topic.events$, 60_000);
+    expect([(await a.counts()).users, (await b.counts()).users]).toEqual([1, 1]);
+    await end(a, b);
+  },
+);
 
 test('an instance announces only --url, and prints the port at which it listens', async () => {
   const [balancer, dir] = [await balance(), newDir()];

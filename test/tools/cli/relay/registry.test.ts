@@ -23,9 +23,12 @@ async function twoInstances(urlOfB = 'ws://b') {
     opened.push(database);
     // Every hint is lost.
     database.onHint = () => undefined;
-    const server = new RelayServer('anybody', new ManualClock(), nodeLimits({}));
+    const clock = new ManualClock();
+    const server = new RelayServer('anybody', clock, nodeLimits({}));
     const warnings: string[] = [];
-    const registry = new Registry(database, { token, url }, server, (what) => warnings.push(what));
+    const rendezvous = { offeredElsewhere: () => undefined, withdrawnElsewhere: () => undefined };
+    const warn = (what: string): unknown => warnings.push(what);
+    const registry = new Registry(database, { token, url }, { server, rendezvous, clock, warn });
     const reserve = (peer: PeerId): Promise<boolean> => {
       server.reserve(peer, CALL, false);
       return registry.claim(CALL);

@@ -1,13 +1,18 @@
 /**
- * Records in the shared database which instances run, and at which of them each reservation lives:
+ * Records in the shared database which instances run, and at which of them each reservation and each seeker is:
  *
- * - `i/<token>` has an instance's private URL and its heartbeat. The token is random, and new in each process.
+ * - `i/<token>` has an instance's private URL, its heartbeat, and the versions of its buckets of seekers. The token is
+ *   random, and new in each process.
  * - `c/<reservation id>` has the token of the instance that granted it last, and the peer that holds it.
+ * - `c/<token>/<bucket>` has some of that instance's seekers (offers.ts).
  *
- * Both are soft state. Each round, an instance writes again what is missing of its own, so an outage, a restored
+ * All are soft state. Each round, an instance writes again what is missing of its own, so an outage, a restored
  * backup, and a sweep that took it for dead all heal. No instance reads another's clock.
  */
+import type { Clock } from '../../../../base/clock.ts';
 import type { PeerId } from '../../../../base/ids.ts';
+import { KeyedMutex } from '../../../../base/util/keyed-mutex.ts';
+import type { RendezvousCluster } from '../../../../network/peers/overlays/rendezvous.ts';
 import type { RelayServer } from '../../../../network/relay/relay-server.ts';
 import {
   bytesOf,
@@ -17,6 +22,7 @@ import {
   under,
   type KeeperDatabase,
 } from '../../../../store/keeper/keeper-database.ts';
+import { bucketsOf, OtherOffers, OwnOffers, type Introducer } from './offers.ts';
 
 const INSTANCES = 'i/';
 const RESERVATIONS = 'c/';
@@ -28,6 +34,8 @@ const MAX_TRIES = 3;
 const MAX_REPAIRS = 256;
 /** The most claims that wait for the database, so that requests for reservations cannot fill its queue. */
 const MAX_PENDING = 512;
+/** Changes of seekers gather for this long before a write or a read, so that no user sets the rate of queries. */
+export const GATHER_MS = 50;
 
 export interface Home {
   readonly token: string;
@@ -36,13 +44,25 @@ export interface Home {
 }
 
 export type Misconfiguration = 'no-instance-url' | 'same-instance-url';
+type Task = 'beat' | 'follow';
 type Reservations = Pick<RelayServer, 'reservations' | 'forget'>;
+
+export interface RegistryPort {
+  readonly server: Reservations;
+  readonly rendezvous: Introducer;
+  readonly clock: Clock;
+  warn(what: Misconfiguration): void;
+}
 
 export class Registry {
   readonly #database: KeeperDatabase;
   readonly #self: Home;
-  readonly #server: Reservations;
-  readonly #warn: (what: Misconfiguration) => void;
+  readonly #port: RegistryPort;
+  readonly #ownOffers: OwnOffers;
+  readonly #otherOffers: OtherOffers;
+  /** Keeps the writes of the heartbeat from overlapping, and likewise the reads of the others' seekers. */
+  readonly #turns = new KeyedMutex();
+  readonly #due = new Set<Task>();
   /** The reservations whose record may name this instance. */
   readonly #written = new Set<string>();
   /** Those that were granted here, and have yet to replace another instance's record. */
@@ -50,16 +70,21 @@ export class Registry {
   readonly #reconciling = new Map<string, Promise<boolean>>();
   /** The other instances' records, each with the round in which it last changed. */
   #others = new Map<string, { readonly text: string; readonly round: number }>();
-  /** Reservations of instances that are gone, whose records the next rounds delete. */
+  /** Reservations and buckets of instances that are gone, whose records the next rounds delete. */
   #orphans: string[] = [];
   #round = 0;
+  /** The heartbeat that this instance has last tried to write. */
+  #heartbeat = '';
+  #hasLeft = false;
 
-  constructor(database: KeeperDatabase, self: Home, server: Reservations, warn: (what: Misconfiguration) => void) {
+  constructor(database: KeeperDatabase, self: Home, port: RegistryPort) {
     this.#database = database;
     this.#self = self;
-    this.#server = server;
-    this.#warn = warn;
+    this.#port = port;
+    this.#ownOffers = new OwnOffers(self.token, () => this.#soon('beat'));
+    this.#otherOffers = new OtherOffers(database, port.rendezvous);
     database.onHint?.((key) => {
+      if (key.startsWith(INSTANCES)) return this.#soon('follow');
       const call = key.slice(RESERVATIONS.length);
       if (key.startsWith(RESERVATIONS) && this.#written.has(call)) this.#reconcile(call).catch(() => undefined);
     });
@@ -67,6 +92,11 @@ export class Registry {
 
   get instances(): number {
     return this.#others.size + 1;
+  }
+
+  /** Takes this instance's seekers, for the others. */
+  get seekers(): RendezvousCluster {
+    return this.#ownOffers;
   }
 
   /** Moves a reservation that was just granted to this instance. @returns `false` if another peer holds it */
@@ -99,22 +129,56 @@ export class Registry {
   /** Sends a heartbeat, makes up for lost hints and failed writes, and sweeps. Rounds must not overlap. */
   async round(): Promise<void> {
     for (const call of this.#fresh) if (this.#holderOf(call) === undefined) this.#fresh.delete(call);
-    const key = INSTANCES + this.#self.token;
-    await this.#swap(key, await this.#read(key), `${this.#self.url} ${this.#round}`);
+    await this.#turns.run('beat', () => this.#beat());
     this.#round += 1;
     await this.#sweepInstances();
-    const calls = [...new Set([...this.#written, ...this.#server.reservations.keys()])];
+    const calls = [...new Set([...this.#written, ...this.#port.server.reservations.keys()])];
     const records = await this.#database.get(calls.map((call) => RESERVATIONS + call));
     const wrong = calls.filter((call, i) => this.#fresh.has(call) || textOf(records[i]) !== this.#recordFor(call));
     if (this.#round % DEAD_ROUNDS === 0) this.#orphans = await this.#findOrphans();
     const repairs = [...wrong.slice(0, MAX_REPAIRS), ...this.#orphans.splice(0, MAX_REPAIRS)];
     await Promise.all(repairs.map((call) => this.#reconcile(call)));
+    await this.#turns.run('follow', () => this.#follow());
   }
 
-  /** Ends the forwarding to this instance. The others sweep its reservations. */
-  async leave(): Promise<void> {
-    const key = INSTANCES + this.#self.token;
-    await this.#swap(key, await this.#read(key), undefined);
+  /** Ends the forwarding to this instance, and withdraws its seekers. The others sweep its reservations. */
+  leave(): Promise<void> {
+    this.#hasLeft = true;
+    return this.#turns.run('beat', async () => {
+      const guard = INSTANCES + this.#self.token;
+      const clears = [only(guard), under(bucketsOf(this.#self.token))];
+      await this.#database.commit({ guard, was: await this.#read(guard), clears });
+    });
+  }
+
+  /** At most one run of each task waits. The next round makes up for one that fails. */
+  #soon(task: Task): void {
+    if (this.#due.has(task)) return;
+    this.#due.add(task);
+    const run = (): Promise<void> => {
+      this.#due.delete(task);
+      return task === 'beat' ? this.#beat() : this.#follow();
+    };
+    this.#port.clock.after(GATHER_MS, () => void this.#turns.run(task, run).catch(() => undefined));
+  }
+
+  /** Writes the heartbeat, in one commit with the buckets whose versions it changes. */
+  async #beat(): Promise<void> {
+    if (this.#hasLeft) return;
+    const guard = INSTANCES + this.#self.token;
+    const was = await this.#read(guard);
+    // The last commit has failed, or a sweep or a restored backup has undone it.
+    if (textOf(was) !== this.#heartbeat) this.#ownOffers.rewriteAll();
+    const { versions, puts, clears } = this.#ownOffers.takeChanges();
+    this.#heartbeat = `${this.#self.url} ${this.#round} ${versions}`;
+    await this.#database.commit({ guard, was, clears, puts: [[guard, bytesOf(this.#heartbeat)], ...puts] });
+    if (this.#ownOffers.hasChanges) this.#soon('beat');
+  }
+
+  async #follow(): Promise<void> {
+    const records = await this.#database.range(...under(INSTANCES));
+    const heartbeats = records.map(([key, record]) => [key.slice(INSTANCES.length), fieldsOf(record)[2]] as const);
+    await this.#otherOffers.follow(heartbeats.filter(([token]) => token !== this.#self.token));
   }
 
   #reconcile(call: string): Promise<boolean> {
@@ -134,7 +198,7 @@ export class Registry {
       // A reservation id is public, so only the same peer may move it.
       if (isElsewhere && !(peer === recordedPeer && this.#fresh.has(call))) {
         this.#written.delete(call);
-        if (peer !== undefined) this.#server.forget(peer);
+        if (peer !== undefined) this.#port.server.forget(peer);
         return peer === undefined || peer === recordedPeer;
       }
       if (!(await this.#swap(key, was, this.#recordFor(call)))) continue;
@@ -163,14 +227,15 @@ export class Registry {
 
   /** @param url that of another instance which is running now */
   #compareUrl(url: string): void {
-    if (this.#self.url === '') this.#warn('no-instance-url');
-    else if (url === this.#self.url) this.#warn('same-instance-url');
+    if (this.#self.url === '') this.#port.warn('no-instance-url');
+    else if (url === this.#self.url) this.#port.warn('same-instance-url');
   }
 
   async #findOrphans(): Promise<string[]> {
     const orphans: string[] = [];
     for await (const page of pagesOf(this.#database, under(RESERVATIONS))) {
       for (const [key, record] of page) {
+        if (key.startsWith(bucketsOf(this.#self.token))) continue;
         const call = key.slice(RESERVATIONS.length);
         const [token] = fieldsOf(record);
         if (!this.#written.has(call) && !this.#others.has(INSTANCES + token)) orphans.push(call);
@@ -181,7 +246,7 @@ export class Registry {
   }
 
   #holderOf(call: string): PeerId | undefined {
-    return this.#server.reservations.get(call)?.peer;
+    return this.#port.server.reservations.get(call)?.peer;
   }
 
   #recordFor(call: string): string | undefined {
@@ -206,7 +271,7 @@ export class Registry {
   }
 }
 
-function fieldsOf(record: Uint8Array | undefined): readonly [string, string] {
-  const [first = '', second = ''] = textOf(record).split(' ');
-  return [first, second];
+function fieldsOf(record: Uint8Array | undefined): readonly [string, string, string] {
+  const [first = '', second = '', third = ''] = textOf(record).split(' ', 3);
+  return [first, second, third];
 }
