@@ -52,6 +52,13 @@ export class FlushBarriers {
     this.#port.barrier(() => this.#port.send(peer, { type: 'Barrier', number }));
   }
 
+  /** Asks again on a new link, since the last one may have lost the Barrier or its answer. One covers all. */
+  repeat(peer: PeerId, session: PeerOpenRequests): void {
+    const [number, barrier] = [...session.barriers].at(-1) ?? [];
+    if (number === undefined || barrier?.answered === true) return;
+    this.#port.barrier(() => this.#port.send(peer, { type: 'Barrier', number }));
+  }
+
   /** Handles a peer's Barrier. If another arrives before the acknowledgement, one covers both. */
   asked(peer: PeerId, session: PeerOpenRequests, number: number): void {
     session.asked = number;
