@@ -51,11 +51,11 @@ export function uncheckedRumorId(hash: string): RumorId {
 }
 
 /**
- * Reads a peer id that a person typed. Accepts upper case.
+ * Reads a peer id that a person typed. Accepts upper case, and white space around it.
  * @throws HearsayError `HEARSAY_BAD_PEER_ID` unless it is 64 hex digits
  */
 export function peerId(value: string): PeerId {
-  const lower = typeof value === 'string' ? value.toLowerCase() : value;
+  const lower = typeof value === 'string' ? value.trim().toLowerCase() : value;
   if (isPeerId(lower)) return lower;
   throw new HearsayError('HEARSAY_BAD_PEER_ID', { field: 'peer', rule: 'to be 64 hex digits', value });
 }

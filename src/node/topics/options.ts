@@ -17,8 +17,9 @@ export async function checkJoin(given: JoinOptions, { maxPayloadBytes }: NodeLim
   expect(typeof given === 'object' && given !== null, 'options', 'to be an object with a `name`', given);
   const most = Math.max(0, maxPayloadBytes - OVERHEAD_BYTES);
   const { name, bootstrap = [], hops = MAX_HOPS, maxMessageBytes = most, repeat = false } = given;
-  for (const [field, value] of Object.entries(given))
-    expect(KNOWN.includes(field), field, `to be one of the known options: ${KNOWN.join(', ')}`, value);
+  // An unknown option may be a password.
+  for (const field of Object.keys(given))
+    expect(KNOWN.includes(field), field, `to be one of the known options: ${KNOWN.join(', ')}`, field);
   expect(typeof name === 'string' && isName(name), 'name', `to be a string of 1 to ${MAX_NAME_BYTES} bytes`, name);
   expect(Array.isArray(bootstrap), 'bootstrap', 'to be a list of addresses', bootstrap);
   const urls = await Promise.all(bootstrap.map(urlOf));
@@ -34,7 +35,7 @@ export async function checkJoin(given: JoinOptions, { maxPayloadBytes }: NodeLim
 }
 
 async function urlOf(address: string): Promise<string> {
-  const { url, peer } = await readAddress(address);
+  const { url, peer } = await readAddress(address, 'bootstrap');
   return formatAddress(url, peer);
 }
 

@@ -38,9 +38,22 @@ const DEFAULT_PORTS: Readonly<Record<string, number>> = { ws: 80, wss: 443 };
 
 /**
  * Reads an address from a person or a config: a URL or a multiaddr.
+ * @param field the option that has the address, for the error
  * @throws HearsayError `HEARSAY_BAD_ADDRESS`
  */
-export async function readAddress(text: string): Promise<Address> {
+export function readAddress(text: string, field: string = 'address'): Promise<Address> {
+  return fromUrlOrMultiaddr(text).catch((error: unknown) => {
+    if (!(error instanceof HearsayError) || error.rule === undefined || error.field !== 'address') throw error;
+    throw new HearsayError(error.code, { field, rule: error.rule, value: error.value });
+  });
+}
+
+/** Whether a second URL follows the first. If that ends in a slash, a URL parser takes the second for its path. */
+export function hasSeveralAddresses(text: unknown): boolean {
+  return typeof text === 'string' && /\S[\s,;]+[a-z][\w+]*:\/\//i.test(text);
+}
+
+async function fromUrlOrMultiaddr(text: string): Promise<Address> {
   expectText(text);
   if (!text.startsWith('/')) return parseAddress(text);
   // Like a URL, a multiaddr may end in `#<peer id>`, which is hearsay's own extension and is split off first.
