@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { draw, type HostPlan, type Kind, type Plan, type Step } from './plan.ts';
+import { draw, type HostPlan, type Step } from './plan.ts';
 import { openReach, type ReachPool } from './reach-pool.ts';
+import { arrive, MEMBER, planOf, RELAY, user, WRITTEN } from './written-plans.ts';
 
 const SEEDS = Array.from({ length: 200 }, (_, at) => at + 1);
 
@@ -28,24 +29,9 @@ test('the oracle imports only the types of the plan', () => {
   expect(source.match(/^import .*$/gm)).toEqual([expect.stringMatching(/^import type .* from '\.\/plan\.ts';$/)]);
 });
 
-const SERVER = { name: 'S', kind: 'public', site: 0, dns: 's.example', bootstrap: [] } as const;
-const MEMBER: HostPlan = { ...SERVER, server: 'node', listen: 'wildcard', announces: true, topics: { app: 'both' } };
-const RELAY: HostPlan = { ...SERVER, server: 'relay', topics: {} };
-
-const user = (name: string, kind: Kind, site: number, more: Partial<HostPlan> = {}): HostPlan => ({
-  ...{ name, kind, site, bootstrap: ['S'], topics: { app: 'both' } },
-  ...more,
-});
-const arrive = ({ name: host }: HostPlan): Step[] => [
-  { do: 'start', host },
-  { do: 'open', host },
-  { do: 'wait', ms: 3_000 },
-];
-
 /** Runs a written plan, which must hold. @returns its log */
 async function logOf(hosts: readonly HostPlan[], steps: readonly Step[]): Promise<readonly string[]> {
-  const plan: Plan = { seed: 1, setUp: 'members', latencyMs: 20, hosts, steps: [...steps, { do: 'check' }] };
-  const { outcome } = await pool.run({ ...plan, isLogged: true });
+  const { outcome } = await pool.run({ ...planOf(hosts, steps), isLogged: true });
   expect(outcome?.violation).toBeUndefined();
   return outcome?.lines ?? [];
 }
@@ -60,16 +46,11 @@ test.each([
   expect(log.filter((line) => line.includes('"evicted"') && parseFloat(line) >= fromSeconds)).toEqual([]);
 });
 
-test.each(['both', 'tell'] as const)(
-  '40 pages wait at a node that then opens their app with the way %s',
-  async (way) => {
-    const topics = { app: way === 'tell' ? 'hear' : 'both' } as const;
-    const users = Array.from({ length: 40 }, (_, at) => user(`U${at}`, 'page', 1 + at, { topics }));
-    const steps: Step[] = [{ do: 'start', host: 'S' }, ...users.flatMap(arrive), { do: 'open', host: 'S' }];
-    const log = await logOf([{ ...MEMBER, topics: { app: way } }, ...users], steps);
-    expect(log.filter((line) => line.includes(' S {"type":"neighbor-up"'))).toHaveLength(40);
-  },
-);
+test.each(Object.entries(WRITTEN))('whoever the manual connects gets a line in the plan %s', async (_, plan) => {
+  const { outcome } = await pool.run(plan);
+  expect(outcome?.violation).toBeUndefined();
+  expect(outcome?.duties).toBeGreaterThan(0);
+});
 
 describe('pages at a relay', () => {
   const others = Array.from({ length: 20 }, (_, at) =>
@@ -100,12 +81,6 @@ describe('pages at a relay', () => {
     const mates = [1, 2, 3, 4].map((at) => user(`M${at}`, 'page', 100 + at));
     const hosts = [RELAY, ...others, ...mates, { ...bob, isEarlier: true }];
     expect(hasMet(await logOf(hosts, [...hosts.flatMap(arrive), { do: 'wait', ms: 15_000 }]), 'Bob')).toBe(true);
-  });
-
-  test("room mates meet although the earlier one's line stalls as the later one arrives", async () => {
-    const steps: Step[] = [...[RELAY, ann].flatMap(arrive), { do: 'stall', host: 'Ann' }, ...arrive(bob)];
-    const log = await logOf([RELAY, ann, bob], steps);
-    expect(log.some((line) => line.includes(' Bob {"type":"dial-failed"'))).toBe(true);
   });
 
   test("a page's wait, its dials and the relay's bytes do not depend on other rooms", async () => {
