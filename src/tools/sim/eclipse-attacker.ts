@@ -19,6 +19,8 @@ export class EclipseAttacker implements Actor {
   /** Picks the honest node that gets this attacker's next Join request. */
   readonly #victim: () => OverlayContact;
   readonly #intervalMs: number;
+  /** Its requests say that it is a leaf, although it can be dialled and admits everybody. */
+  readonly #claimsLeaf: boolean;
   readonly #links = new Set<PeerId>();
   #generation = 0;
 
@@ -28,12 +30,14 @@ export class EclipseAttacker implements Actor {
     attackers: readonly OverlayContact[],
     victim: () => OverlayContact,
     intervalMs: number,
+    claimsLeaf: boolean = false,
   ) {
     this.#network = network;
     this.#node = node;
     this.#attackers = attackers;
     this.#victim = victim;
     this.#intervalMs = intervalMs;
+    this.#claimsLeaf = claimsLeaf;
     this.#random = network.random.fork(`attacker ${node.contact.peer}`);
     network.wake(node, 1 + this.#random.below(intervalMs));
   }
@@ -93,7 +97,7 @@ export class EclipseAttacker implements Actor {
 
   #ask({ peer }: OverlayContact, type: 'Join' | 'Neighbor'): void {
     this.#generation += 1;
-    const about = { generation: this.#generation, leaf: false, record: undefined };
+    const about = { generation: this.#generation, leaf: this.#claimsLeaf, record: undefined };
     this.#network.connect(
       this.#node,
       peer,

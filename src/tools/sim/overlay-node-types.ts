@@ -13,7 +13,11 @@ export interface Actor {
   input(input: OverlayInput): void;
   /** Called at the time set with {@link SimulatedNetwork.wake}. */
   wake(): void;
+  /** Called by {@link SimulatedNetwork.restart}, once the links and timers have ended. */
+  restart?(): void;
   readonly neighbors: readonly PeerId[];
+  /** The further neighbours that are leaves. */
+  readonly leaves?: readonly PeerId[];
 }
 
 export interface SimulatedNode {
@@ -21,6 +25,9 @@ export interface SimulatedNode {
   readonly contact: OverlayContact;
   actor: Actor;
   alive: boolean;
+  isDialable: boolean;
+  /** A timer fires only if this has not changed since it was set. */
+  restarts: number;
   /** The node's side of a network partition. */
   side: number;
   /**
@@ -60,6 +67,8 @@ export function newNode(index: NodeIndex): SimulatedNode {
     contact: { peer: peerIdOf(index), record: undefined },
     actor: IDLE,
     alive: true,
+    isDialable: true,
+    restarts: 0,
     side: 0,
     openLinks: new Map(),
   };

@@ -1,7 +1,7 @@
 /**
- * A network on a virtual clock that drives thousands of overlay cores. It simulates links, crashes and partitions, and
- * knows nothing of the protocol. Messages arrive in order or not at all. Each end of a link closes separately: the
- * other end notices one latency later. Sans-I/O.
+ * A network on a virtual clock that drives thousands of overlay cores. It simulates links, crashes, restarts and
+ * partitions, and knows nothing of the protocol. Messages arrive in order or not at all. Each end of a link closes
+ * separately: the other end notices one latency later. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -83,7 +83,15 @@ export class SimulatedNetwork {
   crash(index: NodeIndex): void {
     const node = this.#node(index);
     node.alive = false;
-    for (const other of [...node.openLinks.keys()]) this.close(node, this.contactOf(other).peer);
+    this.#closeLinks(node);
+  }
+
+  /** Kills a node, and starts it again at once. */
+  restart(index: NodeIndex): void {
+    const node = this.#node(index);
+    node.restarts += 1;
+    this.#closeLinks(node);
+    node.actor.restart?.();
   }
 
   /** Has a node leave the topic, then kills it. */
@@ -133,6 +141,16 @@ export class SimulatedNetwork {
     return this.#node(node).actor.neighbors.map((peer) => this.indexOf(peer));
   }
 
+  /** The node's neighbours with those that are leaves: all with whom it exchanges rumors. */
+  allNeighborsOf(node: NodeIndex): NodeIndex[] {
+    const { neighbors, leaves = [] } = this.#node(node).actor;
+    return [...neighbors, ...leaves].map((peer) => this.indexOf(peer));
+  }
+
+  isDialable(peer: PeerId): boolean {
+    return this.#nodeOf(peer).isDialable;
+  }
+
   /** Sends a message over an open link. Does nothing if the link is closed at the sender's end. */
   send(from: SimulatedNode, peer: PeerId, message: OverlayMessage): void {
     const to = this.#nodeOf(peer);
@@ -165,7 +183,10 @@ export class SimulatedNetwork {
   }
 
   setTimer(from: SimulatedNode, timer: OverlayTimer, delayMs: number): void {
-    this.at(this.nowMs + delayMs, () => this.#input(from, { type: 'TimerFired', timer }));
+    const { restarts } = from;
+    this.at(this.nowMs + delayMs, () => {
+      if (from.restarts === restarts) this.#input(from, { type: 'TimerFired', timer });
+    });
   }
 
   wake(from: SimulatedNode, delayMs: number): void {
@@ -176,16 +197,20 @@ export class SimulatedNetwork {
 
   #onDial(to: SimulatedNode, from: SimulatedNode, message: OverlayMessage): void {
     if (!from.alive) return;
-    const reaches = this.#reaches(from, to);
+    const reaches = to.isDialable && this.#reaches(from, to);
     if (to.alive && reaches) {
       if (!from.openLinks.has(to.index)) from.openLinks.set(to.index, this.nowMs);
       if (!to.openLinks.has(from.index)) to.openLinks.set(from.index, this.nowMs);
       this.#deliver(to, from, message);
     } else {
-      // A dial fails at once if the process is dead, and after a timeout across a partition.
+      // A dial fails at once if the process is dead, and after a timeout at a partition or a firewall.
       const failed = { type: 'ConnectFailed', peer: to.contact.peer } as const;
       this.at(this.nowMs + (reaches ? 0 : DIAL_TIMEOUT_MS), () => this.#input(from, failed));
     }
+  }
+
+  #closeLinks(node: SimulatedNode): void {
+    for (const other of [...node.openLinks.keys()]) this.close(node, this.contactOf(other).peer);
   }
 
   #deliver(to: SimulatedNode, from: SimulatedNode, message: OverlayMessage): void {

@@ -189,6 +189,22 @@ describe('runs', () => {
     expect(componentSizes(net.graph().graph)).toEqual([100]);
   });
 
+  test('a node that restarts loses its neighbours, and returns through its address book', () => {
+    const net = network();
+    for (let node = 0; node < 10; node += 1) {
+      net.runUntil(node * 100);
+      addHonest(net, node === 9 ? 'leaf' : 'member');
+      if (node > 0) net.input(node, { type: 'JoinRequested', contacts: [net.contactOf(0)] });
+    }
+    net.runUntil(60_000);
+    for (const node of [0, 9]) net.restart(node);
+    expect([net.allNeighborsOf(0), net.allNeighborsOf(9)]).toEqual([[], []]);
+    net.runUntil(90_000);
+    expect(net.neighborsOf(0).length).toBeGreaterThanOrEqual(3);
+    const host = net.neighborsOf(9)[0]!;
+    expect([net.neighborsOf(host).includes(9), net.allNeighborsOf(host).includes(9)]).toEqual([false, true]);
+  });
+
   test('leaves have neighbours but are in no active view', () => {
     const net = network();
     for (let node = 0; node < 40; node += 1) {

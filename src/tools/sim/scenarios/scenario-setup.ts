@@ -1,5 +1,6 @@
 /** The options of all scenarios, and the HyParView overlay that most of them start with. Sans-I/O. */
 import { DEFAULT_OVERLAY_CONFIG } from '../../../network/hyparview/config.ts';
+import type { OverlayRole } from '../../../network/hyparview/messages.ts';
 import { addHonest } from '../honest-node.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
@@ -112,8 +113,8 @@ export function cycleMs(network: SimulatedNetwork): number {
   return network.options.config.shuffleIntervalMs;
 }
 
-export function joinThrough(network: SimulatedNetwork, contact: NodeIndex): NodeIndex {
-  const node = addHonest(network);
+export function joinThrough(network: SimulatedNetwork, contact: NodeIndex, role: OverlayRole = 'member'): NodeIndex {
+  const node = addHonest(network, role);
   network.input(node, { type: 'JoinRequested', contacts: [network.contactOf(contact)] });
   return node;
 }

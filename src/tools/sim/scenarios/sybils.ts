@@ -75,7 +75,7 @@ interface ReceiveStats {
 }
 
 /** Floods messages among honest nodes, with a latency for each link, and counts the copies from each neighbour. */
-class Floods {
+export class Floods {
   readonly honest: readonly NodeIndex[];
   readonly #network: SimulatedNetwork;
   readonly #latencies: OverlayLatencyModel;
@@ -92,7 +92,7 @@ class Floods {
 
   /** @returns how many honest nodes a message reaches, on average */
   run(random: Random): number {
-    const around = new Map(this.honest.map((node) => [node, this.#network.neighborsOf(node)]));
+    const around = new Map(this.honest.map((node) => [node, this.#network.allNeighborsOf(node)]));
     const reached = Array.from({ length: MESSAGES_A_MINUTE }, () =>
       this.#flood(this.honest[random.below(this.honest.length)]!, around),
     );
@@ -104,7 +104,7 @@ class Floods {
     for (const [node, { silence, heard, brought }] of this.#stats) {
       const silent = silence.find(this.#network.nowMs, heard, () =>
         this.#network
-          .neighborsOf(node)
+          .allNeighborsOf(node)
           .map((neighbour) => ({ neighbour, brought: brought.get(neighbour) ?? 0, isPal: false })),
       );
       const peers = silent.map((each) => this.#network.contactOf(each).peer);
