@@ -22,11 +22,18 @@ import { parsePath } from '../parse-path.ts';
 /** Runs a scenario, in this thread or another. */
 export type Simulator = (scenario: Scenario, options: SimulateOptions) => SimulationResult | Promise<SimulationResult>;
 
+const MODEL = `
+A scenario runs state machines of real nodes, such as HyParView or the gossip
+rules, over a model of the network. It runs no handshake, dialer or relay
+server, and only doors has nodes that cannot be dialled. So its figures do not
+show whether pages, or nodes behind routers, find each other.`;
+
 export function addSim(program: Command, terminal: Terminal, run: Simulator = simulate): void {
   const { nodes, seed, messages, shares, cycles, attackers, churn, latencyMs, jitter, loss } = DEFAULT_SIMULATE_OPTIONS;
   const sim = program
     .command('sim')
-    .description('simulate thousands of nodes, with the code that real nodes run, on a virtual clock')
+    .description('simulate the protocol cores of thousands of nodes, on a virtual clock')
+    .addHelpText('after', MODEL)
     .addArgument(new Argument('<scenario>', 'what happens to them').choices(SCENARIO_NAMES))
     .option('--nodes <count>', 'honest nodes at the start', parseNumber, nodes)
     .option('--seed <number>', 'equal seeds give equal runs', parseNumber, seed)
