@@ -1,4 +1,4 @@
-/** Draws slow and silent resolvers, and names with several hosts. */
+/** Draws slow and silent resolvers, names with several hosts, and slow lines. */
 import { seededRandom, type Random } from '../../../../../src/base/random.ts';
 import type { HostPlan, Plan, Step } from './plan.ts';
 
@@ -9,12 +9,16 @@ export interface ResolverPlan {
   readonly silentMs?: number;
 }
 
-/** Adds slow and silent resolvers, and replicas of the first server, by draws of their own. */
+/** Adds slow and silent resolvers, replicas of the first server, and slow lines, by draws of their own. */
 export function withDns(plan: Plan): Plan {
   const random = seededRandom(`reach ${plan.seed}`).fork('dns');
   const replicated = random.below(3) === 0 ? withReplicas(plan, random) : plan;
-  return random.below(3) === 0 ? withResolvers(replicated, random) : replicated;
+  const resolved = random.below(3) === 0 ? withResolvers(replicated, random) : replicated;
+  return random.fork('lines').below(10) === 0 ? { ...resolved, latencyMs: SATELLITE_MS } : resolved;
 }
+
+/** One way, as over a geostationary satellite. */
+const SATELLITE_MS = 400;
 
 const RESOLVERS: readonly ResolverPlan[] = [
   { delayMs: 1_500 },

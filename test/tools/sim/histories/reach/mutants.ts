@@ -1,8 +1,10 @@
 /** Faults that the search of reach must find. One bundle has them all, each behind a switch. */
+import { posix } from 'node:path';
 import type { Change } from '../pool.ts';
 import type { WRITTEN } from './written-plans.ts';
+import { DIAL_MUTANTS } from './dial-mutants.ts';
 
-interface Mutant {
+export interface Mutant {
   readonly fault: string;
   /** Each has a file below `src/network`, an expression in it, and the faulty expression. */
   readonly changes: readonly (readonly [file: string, code: string, faulty: string])[];
@@ -17,6 +19,7 @@ const BOOTSTRAP = 'peers/addresses/bootstrap-nodes.ts';
 const CONNECTIONS = 'peers/connections/connection-manager.ts';
 
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
+  ...DIAL_MUTANTS,
   'relay-is-one-host': {
     fault: 'the guard allows three dials a minute for a whole relay, which introduces everybody',
     changes: [
@@ -107,7 +110,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 export function mutantChanges(): readonly Change[] {
   return Object.entries(MUTANTS).flatMap(([name, { changes }]) =>
     changes.map(([file, code, faulty]) => ({
-      file: `src/network/${file}`,
+      file: posix.join('src/network', file),
       code,
       changed: `(globalThis.mutant === '${name}' ? ${faulty} : ${code})`,
     })),

@@ -15,11 +15,13 @@ export class SystemResolver {
   readonly #host: Host;
   readonly #all: readonly Host[];
   readonly #silentUntilMs: number;
+  readonly #onStarved: () => void;
   #running = 0;
   #lookups = 0;
 
   /** @param all the hosts of the network */
-  constructor(host: Host, all: readonly Host[]) {
+  constructor(host: Host, all: readonly Host[], onStarved: () => void) {
+    this.#onStarved = onStarved;
     this.#host = host;
     this.#all = all;
     this.#silentUntilMs = machine.time.nowMs + (host.plan.resolver?.silentMs ?? 0);
@@ -44,7 +46,7 @@ export class SystemResolver {
 
   async #occupyThread(ms: number): Promise<void> {
     this.#running += 1;
-    if (this.#running >= THREADS) machine.uncaught(new Error(`${this.#host.plan.name} leaves its app no lookup`));
+    if (this.#running >= THREADS) this.#onStarved();
     await new Promise((done) => setTimeout(done, ms));
     this.#running -= 1;
   }
