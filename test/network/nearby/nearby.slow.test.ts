@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { filter, firstValueFrom, lastValueFrom, map } from 'rxjs';
+import { filter, firstValueFrom, lastValueFrom, map, skip, Subject } from 'rxjs';
 import {
   createIdentity,
   createNode,
@@ -115,6 +115,21 @@ test('the port that a node announces answers only those who know its id', async 
   await expect(dial('0'.repeat(32))).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
   (await dial(blindedIdOf(ann.id, announced.disguise!).key)).terminate();
 });
+
+test('a node goes on querying while its dials fail', async () => {
+  const makeSocket = await loadMulticast();
+  const gone = await start();
+  const bootstrap = [...gone.addresses];
+  await gone.close();
+  const ann = await start({ nearby: 'pals', bootstrap });
+  await ann.pals.meet(gone.id);
+  const queries = new Subject<void>();
+  const ignore = (): void => undefined;
+  const listener = { onQuery: () => queries.next(), onAnnouncement: ignore, onError: ignore };
+  const network = new Mdns(makeSocket, ['127.0.0.1'], listener);
+  // The new pal causes two queries.
+  await firstValueFrom(queries.pipe(skip(2))).finally(() => network.close());
+}, 30_000);
 
 test('without the package, the error names it', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-nearby-'));
