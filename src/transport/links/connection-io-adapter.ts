@@ -117,9 +117,17 @@ export class ConnectionIoAdapter {
     address: string,
     onConnection: (socket: Connection) => void,
     onVisitor: LinksOptions['onVisitor'] = this.#options.onVisitor,
+    isOwnPort?: boolean,
   ): Promise<Listening> {
     const { identity, events } = this.#options;
-    return this.#transports.listen(address, onConnection, onVisitor, transportSecret(identity), events.onRefused);
+    return this.#transports.listen(
+      address,
+      onConnection,
+      onVisitor,
+      transportSecret(identity),
+      events.onRefused,
+      isOwnPort,
+    );
   }
 
   add(id: ConnectionId, how: Pick<OpenConnection, 'dialled'> & Partial<OpenConnection>): OpenConnection {

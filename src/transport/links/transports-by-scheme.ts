@@ -31,9 +31,10 @@ export class TransportsByScheme {
     onVisitor: ((visitor: Visitor) => void) | undefined,
     secret: Uint8Array,
     onRefused: (reason: string, host: string) => void,
+    isOwnPort?: boolean,
   ): Promise<Listening> {
     const { url, scheme } = parseAddress(address);
-    return this.#serving(scheme, address).listen(url, onConnection, onVisitor, secret, onRefused);
+    return this.#serving(scheme, address).listen(url, onConnection, onVisitor, secret, onRefused, isOwnPort);
   }
 
   /** Dials with the scheme's transport. Any error but a `HearsayError` is wrapped in `HEARSAY_UNREACHABLE`. */
