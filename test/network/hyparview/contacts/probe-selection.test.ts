@@ -58,9 +58,9 @@ describe('joining', () => {
     expect(allOf(draws(size, former).map((picks) => new Set(picks).size))).toEqual([count]);
   });
 
-  test('one of the earliest neighbours comes first, and the latest follow, not the peers that were only named', () => {
+  test('the latest neighbours come first, and then one of the earliest, not the peers that were only named', () => {
     const picks = draws(64, 40);
-    expect([0, 1, 2].map((at) => allOf(picks.map((each) => each[at])))).toEqual([[1, 2, 3, 4], [40], [38, 39]]);
+    expect([0, 1, 2].map((at) => allOf(picks.map((each) => each[at])))).toEqual([[40], [38, 39], [1, 2, 3, 4]]);
   });
 
   test('each entry has a chance among the first four, which hosts cannot displace', () => {
