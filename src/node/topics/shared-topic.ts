@@ -4,7 +4,7 @@ import type { Agent, AgentEvent, MarkedData, Publication } from '../../base/agen
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import type { AloneReason } from '../../network/peers/node-events.ts';
+import type { AloneReason } from '../../base/delivery-trace-types.ts';
 import { SubscriptionFanOut } from './subscription-fan-out.ts';
 import { idOf, type TopicMessage } from './topic-message-format.ts';
 import type { Published, TopicEvent } from './topic-types.ts';

@@ -2,7 +2,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import type { AloneReason } from '../../network/peers/node-events.ts';
+import type { AloneReason } from '../../base/delivery-trace-types.ts';
 import type { SharedTopic, TopicsPort } from './shared-topic.ts';
 import type { JoinOptions, Topic } from './topic-types.ts';
 

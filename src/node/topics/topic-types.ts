@@ -2,7 +2,7 @@
 import type { Observable } from 'rxjs';
 import type { Publication } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { AloneReason } from '../../network/peers/node-events.ts';
+import type { AloneReason } from '../../base/delivery-trace-types.ts';
 import type { TopicSubscription } from './buffered-topic-subscription.ts';
 
 /** Options of `node.join`. */

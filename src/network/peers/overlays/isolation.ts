@@ -3,7 +3,7 @@
  * member only by a relay's word: the address book also lists those who have left. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import type { AloneReason } from '../node-events.ts';
+import type { AloneReason } from '../../../base/delivery-trace-types.ts';
 
 /** How long introduced members may stay unreached before that is a fault (our choice: several dials of each). */
 export const UNREACHED_MS = 60_000;
