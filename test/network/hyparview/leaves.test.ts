@@ -58,6 +58,21 @@ test.each([
   expect([bench.core.activeView, bench.core.leaves]).toEqual([[], [peerOf(ANN)]]);
 });
 
+test('a leaf that has no contact to offer learns of members by its Shuffle', () => {
+  const bench = new Bench().befriend(BOB, CAT);
+  bench.hear(ANN, join(ANN, LEAF));
+  const shuffle = {
+    type: 'Shuffle',
+    generation: ANN,
+    origin: peerOf(ANN),
+    nonce: 1,
+    ttlHops: 1,
+    contacts: [],
+  } as const;
+  const [reply] = sent(bench.hear(ANN, shuffle), 'ShuffleReply');
+  expect(reply?.message.contacts.map(({ peer }) => peer).sort()).toEqual([BOB, CAT].map(peerOf));
+});
+
 describe('a member that was evicted, and cannot dial the one that it was offered', () => {
   function requestsAfterFailure(others: number[], alive = true) {
     const bench = new Bench().befriend(ANN, ...others);

@@ -118,7 +118,8 @@ export class ShuffleProtocol {
     if (this.#step.nowMs - link.shuffledMs < this.#config.shuffleIntervalMs / 2)
       return this.#step.ignore(peer, 'Shuffle', 'too-many-shuffles');
     link.shuffledMs = this.#step.nowMs;
-    const sent = this.#views.replyFor(origin, Math.min(contacts.length, MAX_CONTACTS));
+    // A leaf may have no contact to offer, and learns of members in no other way.
+    const sent = this.#views.replyFor(origin, link.leaf ? MAX_CONTACTS : Math.min(contacts.length, MAX_CONTACTS));
     this.#step.send(peer, { type: 'ShuffleReply', origin, nonce, contacts: sent });
     this.#views.integrate(contacts, sent);
   }
