@@ -253,6 +253,12 @@ describe('needed addresses', () => {
     expect(story.did()).toEqual([`Found ${ADDRESS} ann`]);
   });
 
+  test('a node that our user named is dialled at least every four minutes, however long its outage', () => {
+    const story = new Story({}, seededRandom('outage')).needs(ADDRESS);
+    const waitsMs = Array.from({ length: 30 }, () => (story.finds(ADDRESS, undefined).did(), story.untilNext()));
+    expect(Math.ceil(Math.max(...waitsMs) / MINUTE_MS)).toBe(4);
+  });
+
   test('an address where something else answers is dialled as rarely as possible, unless a node was there before', () => {
     const story = new Story().needs(ADDRESS).finds(ADDRESS, undefined, true);
     story.did();
@@ -452,7 +458,11 @@ describe('relay reservations', () => {
   test('a reservation that has held for five seconds resets the back-off', () => {
     const story = new Story().befriends(ann, AT_ANN);
     const waitsMs = [1, 2, 3].map(() => {
-      story.happens(opens(ann, AT_ANN)).pass(5_000).happens(closes(ann, 'broken', AT_ANN)).did();
+      story
+        .happens(opens(ann, AT_ANN))
+        .pass(5_000)
+        .happens(closes(ann, 'broken', AT_ANN))
+        .did();
       return story.untilNext();
     });
     expect(waitsMs).toEqual([666, 666, 666]);
