@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { GossipConfig, HearsayNode, Topic, TopicEvent, Transport } from '../../../src/index.ts';
 import { PROBLEMS } from '../../../src/node/problems/problems-option.ts';
+import { unlessAborted } from '../../../src/transport/transport.ts';
 import { inTime } from '../../support/in-time.ts';
 import type { TestOptions } from '../../support/nodes.ts';
 import { gossiping, OpenTopic } from '../../support/open-topic.ts';
@@ -113,6 +114,21 @@ describe("a topic's events", () => {
     expect(printed).toEqual([expect.stringMatching(/^hearsay, app chess: .*has reached none: its dials .* fail/)]);
     await world.pass(300, 5);
     expect(printed).toHaveLength(1);
+  });
+
+  test('a page does not say that nobody else is there while its dial of a member hangs', async () => {
+    const relay = await startRelay();
+    await joined(await page('ann', relay));
+    await world.pass(3);
+    const inner = world.network.memory.transport('bob');
+    const dial: Transport['dial'] = (address, signal) =>
+      address.includes('/to/')
+        ? unlessAborted(new Promise<never>(() => undefined), address, signal)
+        : inner.dial(address, signal);
+    const limits = { handshakeTimeoutMs: 60_000 };
+    const { events } = await joined(await page('bob', relay, { transports: [{ ...inner, dial }], limits }));
+    await world.pass(20);
+    expect(reasonsIn(events)).toEqual(['dials-failed']);
   });
 
   test('it prints nothing if the member that it could not reach has gone', async () => {

@@ -24,29 +24,33 @@ export class Isolation {
 
   /**
    * A relay has answered. A member who closes a page just after an introduction is not named again, and so is no fault.
-   * @returns whether members have now been there, and unreached, for a minute. True at most once
+   * @returns the failure, at most once, if members have now been there and unreached for a minute
    */
-  introduced(relay: PeerId, members: number, nowMs: number): boolean {
+  introduced(relay: PeerId, members: number, nowMs: number): AloneReason | undefined {
     if (members === 0) {
       this.#introducedMs.delete(relay);
-      return false;
+      return undefined;
     }
     if (this.#introducedMs.size === 0) this.#failure = undefined;
     const sinceMs = this.#introducedMs.get(relay) ?? nowMs;
     this.#introducedMs.set(relay, sinceMs);
-    if (this.#isReported || this.#failure === undefined || nowMs - sinceMs < UNREACHED_MS) return false;
+    if (this.#isReported || this.#failure === undefined || nowMs - sinceMs < UNREACHED_MS) return undefined;
     this.#isReported = true;
-    return true;
+    return this.#failure;
   }
 
   linkDown(peer: PeerId): void {
     this.#introducedMs.delete(peer);
   }
 
-  /** @param hasRelay whether a linked host says who is in the topic */
-  reason(bootstrap: BootstrapState, hasRelay: boolean): AloneReason {
+  /**
+   * @param hasRelay whether a linked host says who is in the topic
+   * @returns `undefined` during the first dials of introduced members
+   */
+  reason(bootstrap: BootstrapState, hasRelay: boolean): AloneReason | undefined {
     if (bootstrap === 'refused') return 'refused';
     if (bootstrap === 'unlinked') return 'no-bootstrap-link';
-    return hasRelay && this.#introducedMs.size === 0 ? 'nobody-else' : (this.#failure ?? 'nobody-else');
+    if (this.#introducedMs.size > 0) return this.#failure;
+    return hasRelay ? 'nobody-else' : (this.#failure ?? 'nobody-else');
   }
 }
