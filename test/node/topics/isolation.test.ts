@@ -103,6 +103,15 @@ describe("a topic's events", () => {
     expect(users.map(({ events }) => reasonsIn(events))).toEqual([[], [], ['refused']]);
   });
 
+  test('the user for whom a relay has no address left is told that it was refused', async () => {
+    const relay = await start('relay', { relay: 'anybody', discover: false, limits: { maxCarriedStrangers: 1 } });
+    await page('ann', relay);
+    await world.pass(2);
+    const { events } = await joined(await page('bob', relay));
+    await world.pass(15);
+    expect(reasonsIn(events)).toEqual(['refused']);
+  });
+
   test('a page that reaches none of the members for a minute prints that, once', async () => {
     const relay = await startRelay();
     await joined(await page('ann', relay));

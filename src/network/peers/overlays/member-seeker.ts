@@ -137,7 +137,7 @@ export class MemberSeeker {
   }
 
   readonly #seekAtRelays = (): void => {
-    const relays = this.#port.hosts().filter((host) => this.#port.standingAt(host) === 'relay');
+    const relays = this.#port.hosts().filter((host) => ['relay', 'full'].includes(this.#port.standingAt(host)));
     if (relays.filter((host) => this.#seekAt(host, true)).length > 0) this.#once(this.#seekAtRelays, SEEK_MS);
   };
 
