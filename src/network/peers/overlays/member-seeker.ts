@@ -1,7 +1,7 @@
 /**
- * The asking side of the rendezvous for open topics (docs/protocol/topics.md#rendezvous): sends Seeks to bootstrap nodes
- * and pals, and hands the peers that they name to the topics. Only a relay of the app gets the topics' tags, since it
- * could infer the topics from its circuits anyway. I/O adapter.
+ * The asking side of the rendezvous for open topics (docs/protocol/topics.md#rendezvous): sends Seeks to bootstrap
+ * nodes and pals, and hands the peers that they name to the topics. Only a relay of the app gets the topics' tags,
+ * since it could infer the topics from its circuits anyway. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
