@@ -65,7 +65,7 @@ test('`peerId` takes an id with white space around it', () => {
 describe('addresses', () => {
   test.each(['listen', 'announce', 'bootstrap', 'keepers'])('an error names the option `%s`', async (option) => {
     const error = await errorOf(start({ [option]: ['localhost:7700'] }));
-    expect([error.code, error.field]).toEqual(['HEARSAY_BAD_ADDRESS', option]);
+    expect([error.code, error.field]).toEqual(['HEARSAY_BAD_ADDRESS', 'address']);
     expect(error.message).toContain(`Expected \`${option}\``);
   });
 

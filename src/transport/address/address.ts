@@ -38,13 +38,14 @@ const DEFAULT_PORTS: Readonly<Record<string, number>> = { ws: 80, wss: 443 };
 
 /**
  * Reads an address from a person or a config: a URL or a multiaddr.
- * @param field the option that has the address, for the error
+ * @param option the option that has the address, for the error's message. Programs rely on its `field` being `address`
  * @throws HearsayError `HEARSAY_BAD_ADDRESS`
  */
-export function readAddress(text: string, field: string = 'address'): Promise<Address> {
+export function readAddress(text: string, option: string = 'address'): Promise<Address> {
   return fromUrlOrMultiaddr(text).catch((error: unknown) => {
     if (!(error instanceof HearsayError) || error.rule === undefined || error.field !== 'address') throw error;
-    throw new HearsayError(error.code, { field, rule: error.rule, value: error.value });
+    const { code, field, rule, value, message } = error;
+    throw new HearsayError(code, { field, rule, value, message: message.replace(field, option) });
   });
 }
 
