@@ -10,7 +10,7 @@ import type { ExplainPort } from './delivery-diagnostics.ts';
  */
 export function explainOffer(
   route: OfferRoute,
-  { peers, refusal }: ExplainPort,
+  { peers, refusal, isOwed }: ExplainPort,
   isSubscriber: (peer: PeerId) => boolean,
   whereabouts: ReadonlyMap<PeerId, WhyNot> | undefined,
   logged: readonly PeerExplanation[] = [],
@@ -20,8 +20,10 @@ export function explainOffer(
     const holder = logged.find((one) => one.peer === peer && (one.state === 'has' || one.state === 'had'));
     if (holder !== undefined) return holder;
     if (offers[peer] === 'has') return { peer, state: peer === from ? 'had' : 'has' };
-    const reason = hops === 0 ? 'no-hops' : (refusal(peer) ?? (route.isReader(peer) ? undefined : 'not-in-audience'));
+    const excluded = isOwed(peer) ? undefined : refusal(peer);
+    const reason = hops === 0 ? 'no-hops' : (excluded ?? (route.isReader(peer) ? undefined : 'not-in-audience'));
     if (reason !== undefined) return { peer, state: 'refused', reason };
+    if (refusal(peer) !== undefined) return { peer, state: 'away', reason: whereabouts?.get(peer) ?? 'not-mutual' };
     if (isSubscriber(peer)) return { peer, state: 'sent', hops: hops - 1 };
     return { peer, state: 'away', reason: whereabouts?.get(peer) ?? (isLinked ? 'not-listening' : 'offline') };
   };

@@ -83,6 +83,28 @@ describe('app.explain', () => {
     expect([why(atAnn, id, bob), why(atAnn, id, cat)]).toEqual(['refused not-mutual', 'refused not-a-pal']);
   });
 
+  test('says that a message waits for a pal who has yet to add us, and then it arrives', async () => {
+    const network = new TestNetwork();
+    const ann = await network.node('ann');
+    const bob = await network.node('bob', { bootstrap: ann.addresses });
+    const [atAnn, atBob] = [await run(ann), await run(bob)];
+    await ann.pals.meet(bob.id);
+    const id = await say(atAnn, 'early');
+    expect(why(atAnn, id, bob)).toBe('away not-mutual');
+    await Promise.all([next(atBob.received$), bob.pals.meet(ann.id)]);
+  });
+
+  test('says the same of an item that is offered to each reader', async () => {
+    const network = new TestNetwork();
+    const [ann, bob] = [await network.node('ann'), await network.node('bob')];
+    const audience = () => ({ to: [{ person: bob.id }] });
+    const items = defineMarks({ post: { schema: z.object({ id: z.string() }), key: 'id', ttlMs: 60_000, audience } });
+    const app = await ann.run('posts', withGossip({}, { marks: items }));
+    await ann.pals.meet(bob.id);
+    await app.publish('post', { id: 'drill' });
+    expect(await app.explain()).toMatch(/does not have it yet: .*\(not-mutual\)/);
+  });
+
   test('says that a message waits for a proxy, and which peer has it', async () => {
     const clock = new ManualClock();
     const network = new TestNetwork();
