@@ -1,34 +1,19 @@
 /** A node without a neighbour says why: in `explain()`, in a topic's events and, for a fault, on the console. */
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
-import type { GossipConfig, HearsayNode, Topic, TopicEvent, Transport } from '../../../src/index.ts';
-import { PROBLEMS } from '../../../src/node/problems/problems-option.ts';
+import type { HearsayNode, Topic, TopicEvent, Transport } from '../../../src/index.ts';
 import { unlessAborted } from '../../../src/transport/transport.ts';
 import { inTime } from '../../support/in-time.ts';
-import type { TestOptions } from '../../support/nodes.ts';
-import { gossiping, OpenTopic } from '../../support/open-topic.ts';
+import { gossiping } from '../../support/open-topic.ts';
+import { LonelyNodes, withoutPath } from './lonely-nodes.ts';
 
-let world: OpenTopic;
+let world: LonelyNodes;
 let printed: string[];
 beforeEach(() => {
-  world = new OpenTopic();
+  world = new LonelyNodes();
   printed = [];
   jest.spyOn(console, 'warn').mockImplementation((line: string) => void printed.push(line));
 });
 afterEach(() => void jest.restoreAllMocks());
-
-const start = (name: string, options: TestOptions = {}): Promise<HearsayNode> =>
-  world.network.node(name, { clock: world.clock, [PROBLEMS]: {}, ...options } as TestOptions);
-const startRelay = (): Promise<HearsayNode> => start('relay', { relay: 'anybody', discover: false });
-const page = (name: string, at: HearsayNode, options: TestOptions = {}): Promise<HearsayNode> =>
-  start(name, { listen: false, bootstrap: at.addresses, ...options });
-
-/** A transport behind a proxy that passes on no path of a circuit. */
-function withoutCircuits(name: string): TestOptions {
-  const inner = world.network.memory.transport(name);
-  const dial: Transport['dial'] = (address, signal) =>
-    address.includes('/to/') ? Promise.reject(new Error('404')) : inner.dial(address, signal);
-  return { transports: [{ ...inner, dial }] };
-}
 
 async function joined(node: HearsayNode): Promise<{ readonly topic: Topic; readonly events: TopicEvent[] }> {
   const topic = await node.join({ name: 'chess' });
@@ -40,15 +25,9 @@ async function joined(node: HearsayNode): Promise<{ readonly topic: Topic; reado
 const reasonsIn = (events: readonly TopicEvent[]): string[] =>
   events.flatMap((event) => (event.type === 'Alone' ? event.reason : []));
 
-async function explained(node: HearsayNode, config: Partial<GossipConfig> = {}): Promise<string> {
-  const app = await node.run('lines', gossiping(config));
-  await world.pass(3);
-  return inTime(world.clock, app.explain());
-}
-
 describe("a topic's events", () => {
   test('the first page of a room says that nobody else is there, and prints nothing', async () => {
-    const { topic, events } = await joined(await page('ann', await startRelay()));
+    const { topic, events } = await joined(await world.page('ann', await world.relay()));
     await world.pass(9);
     expect(events).toEqual([]);
     await world.pass(200, 5);
@@ -59,10 +38,10 @@ describe("a topic's events", () => {
   });
 
   test('a page that finds its room mate has no such event, and neither has a later subscriber', async () => {
-    const relay = await startRelay();
-    const ann = await joined(await page('ann', relay));
+    const relay = await world.relay();
+    const ann = await joined(await world.page('ann', relay));
     await world.pass(15);
-    const bob = await joined(await page('bob', relay));
+    const bob = await joined(await world.page('bob', relay));
     await world.pass(30);
     const late: TopicEvent[] = [];
     ann.topic.events$.subscribe((event) => late.push(event));
@@ -72,9 +51,9 @@ describe("a topic's events", () => {
   });
 
   test('a page whose room mate has gone is alone again, and prints nothing', async () => {
-    const relay = await startRelay();
-    const { events } = await joined(await page('ann', relay));
-    const bob = await page('bob', relay);
+    const relay = await world.relay();
+    const { events } = await joined(await world.page('ann', relay));
+    const bob = await world.page('bob', relay);
     await joined(bob);
     await world.pass(5);
     await inTime(world.clock, bob.close());
@@ -83,8 +62,8 @@ describe("a topic's events", () => {
   });
 
   test('the reason changes when the relay goes', async () => {
-    const relay = await startRelay();
-    const { events } = await joined(await page('ann', relay));
+    const relay = await world.relay();
+    const { events } = await joined(await world.page('ann', relay));
     await world.pass(15);
     await inTime(world.clock, relay.close());
     await world.pass(120, 5);
@@ -92,11 +71,11 @@ describe("a topic's events", () => {
   });
 
   test('the user for whom a member has no link left is told that it was refused', async () => {
-    const member = await start('member', { limits: { maxLinks: 2 } });
+    const member = await world.printing('member', { limits: { maxLinks: 2 } });
     await joined(member);
     const users = [];
     for (const name of ['ann', 'bob', 'cat']) {
-      users.push(await joined(await page(name, member)));
+      users.push(await joined(await world.page(name, member)));
       await world.pass(2);
     }
     await world.pass(15);
@@ -113,10 +92,10 @@ describe("a topic's events", () => {
   });
 
   test('a page that reaches none of the members for a minute prints that, once', async () => {
-    const relay = await startRelay();
-    await joined(await page('ann', relay));
+    const relay = await world.relay();
+    await joined(await world.page('ann', relay));
     await world.pass(3);
-    const { events } = await joined(await page('bob', relay, withoutCircuits('bob')));
+    const { events } = await joined(await world.page('bob', relay, withoutPath(world.network, 'bob', '/to/')));
     await world.pass(58);
     expect([reasonsIn(events), printed]).toEqual([['dials-failed'], []]);
     await world.pass(20);
@@ -126,8 +105,8 @@ describe("a topic's events", () => {
   });
 
   test('a page does not say that nobody else is there while its dial of a member hangs', async () => {
-    const relay = await startRelay();
-    await joined(await page('ann', relay));
+    const relay = await world.relay();
+    await joined(await world.page('ann', relay));
     await world.pass(3);
     const inner = world.network.memory.transport('bob');
     const dial: Transport['dial'] = (address, signal) =>
@@ -135,17 +114,17 @@ describe("a topic's events", () => {
         ? unlessAborted(new Promise<never>(() => undefined), address, signal)
         : inner.dial(address, signal);
     const limits = { handshakeTimeoutMs: 60_000 };
-    const { events } = await joined(await page('bob', relay, { transports: [{ ...inner, dial }], limits }));
+    const { events } = await joined(await world.page('bob', relay, { transports: [{ ...inner, dial }], limits }));
     await world.pass(20);
     expect(reasonsIn(events)).toEqual(['dials-failed']);
   });
 
   test('it prints nothing if the member that it could not reach has gone', async () => {
-    const relay = await startRelay();
-    const ann = await page('ann', relay);
+    const relay = await world.relay();
+    const ann = await world.page('ann', relay);
     await joined(ann);
     await world.pass(3);
-    const { events } = await joined(await page('bob', relay, withoutCircuits('bob')));
+    const { events } = await joined(await world.page('bob', relay, withoutPath(world.network, 'bob', '/to/')));
     await world.pass(20);
     await inTime(world.clock, ann.close());
     await world.pass(300, 5);
@@ -153,36 +132,21 @@ describe("a topic's events", () => {
   });
 });
 
+// problems/nothing-arrives.test.ts has a row for each reason.
 describe('`explain()`', () => {
-  test('it says that the node names no bootstrap node', async () => {
-    expect(await explained(await start('ann'))).toMatch(/\(no-bootstrap-link\): it names no node in `bootstrap`/);
-  });
-
-  test('it says that the bootstrap node does not answer', async () => {
-    const node = await start('ann', { bootstrap: ['memory://nobody'] });
-    expect(await explained(node)).toMatch(/\(no-bootstrap-link\): it has no link to a node of `bootstrap`/);
-  });
-
-  test('it tells a teller and a reader at a relay what to do', async () => {
-    const relay = await startRelay();
-    const texts = [
-      await explained(await page('ann', relay), { hear: 'mutuals' }),
-      await explained(await page('bob', relay), { tell: 'mutuals' }),
-    ];
-    expect(texts).toEqual(Array(2).fill(expect.stringMatching(/\(nobody-else\).*Name the other one in `bootstrap`/)));
-  });
-
   test('it says so below a message, until there is a neighbour', async () => {
-    const relay = await startRelay();
-    const app = await (await page('ann', relay)).run('lines', gossiping());
+    const relay = await world.relay();
+    const app = await (await world.page('ann', relay)).run('lines', gossiping());
     await world.pass(3);
     await inTime(world.clock, app.poke('line', 'hello'));
     expect(await inTime(world.clock, app.explain())).toMatch(/published here.*\(nobody-else\)/s);
-    await explained(await page('bob', relay));
+    await world.explained(await world.page('bob', relay));
     expect(await inTime(world.clock, app.explain())).not.toContain('no neighbour');
   });
 
   test('it says nothing of neighbours for an app among friends', async () => {
-    expect(await explained(await start('ann'), { hear: 'mutuals', tell: 'mutuals' })).not.toContain('neighbour');
+    expect(await world.explained(await world.printing('ann'), { hear: 'mutuals', tell: 'mutuals' })).not.toContain(
+      'neighbour',
+    );
   });
 });

@@ -1,8 +1,9 @@
-/** Remembers why the nodes of `bootstrap` could not be dialled, so that an invite's error can name its cause. */
+/** Diagnoses the failed dials of the nodes in `createNode`'s `bootstrap`, so that an invite's error names its cause. */
 import { pageHost } from '#platform';
 import { HearsayError, type ErrorCode } from '../../../base/errors.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
 import { unreachable } from '../../../transport/transport.ts';
+import type { BootstrapNodes } from './bootstrap-nodes.ts';
 
 /** How long a page waits for a relay's health check (our choice). */
 const PROBE_MS = 3_000;
@@ -13,14 +14,20 @@ interface PageGlobals {
 }
 
 export class BootstrapFailures {
-  /** The error of each address's last dial, or `undefined`. */
-  readonly #errors: Map<string, HearsayError | undefined>;
+  readonly #urls: readonly string[];
+  readonly #nodes: BootstrapNodes;
   readonly #redial: (url: string) => Promise<boolean>;
 
   /** @param redial dials a node of `bootstrap` now, and resolves with whether it answered */
-  constructor(bootstrap: readonly string[], redial: (address: string) => Promise<boolean>) {
+  constructor(bootstrap: readonly string[], nodes: BootstrapNodes, redial: (address: string) => Promise<boolean>) {
     this.#redial = (url) => redial(bootstrap.find((address) => parseAddress(address).url === url) ?? url);
-    this.#errors = new Map(bootstrap.map((address) => [parseAddress(address).url, undefined]));
+    this.#urls = bootstrap.map((address) => parseAddress(address).url);
+    this.#nodes = nodes;
+  }
+
+  /** The error of each URL's last dial, or `undefined`. */
+  get #errors(): ReadonlyMap<string, HearsayError | undefined> {
+    return new Map(this.#urls.map((url) => [url, this.#nodes.get(url)?.error]));
   }
 
   /** Whether a further dial might succeed. Mixed content never does. */
@@ -35,12 +42,7 @@ export class BootstrapFailures {
 
   /** Whether this is the URL of a node of `bootstrap` whose last dial, if any, succeeded. */
   isWorking(url: string): boolean {
-    return this.#errors.has(url) && this.#errors.get(url) === undefined;
-  }
-
-  dialled(address: string, error?: HearsayError): void {
-    const { url } = parseAddress(address);
-    if (this.#errors.has(url)) this.#errors.set(url, error);
+    return this.#urls.includes(url) && this.#nodes.get(url)?.error === undefined;
   }
 
   /** Resolves once there is a link to this node of `bootstrap`. Rejects with the reason why there is none. */

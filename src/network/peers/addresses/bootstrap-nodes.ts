@@ -4,6 +4,7 @@
  * that restarts meanwhile must still dial the other members there.
  */
 import * as z from 'zod/mini';
+import type { HearsayError } from '../../../base/errors.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { decodePayload, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { Store } from '../../../store/store.ts';
@@ -14,11 +15,20 @@ const HOSTS_KEY = 'bootstrap-hosts';
 const MAX_SAVED_HOSTS = 64;
 const saved = z.array(z.tuple([z.string(), z.string()]));
 
+interface NamedNode {
+  /** The number of options and topics that name it. */
+  holders: number;
+  /** Whether its last dial or link ended in a refusal. */
+  isRefusing: boolean;
+  /** The error of its last dial, until one succeeds. */
+  error?: HearsayError | undefined;
+}
+
 export class BootstrapNodes {
   readonly #store: Pick<Store, 'readMeta' | 'writeMeta'>;
   readonly #trust: (host: string) => void;
-  /** By URL. `holders` counts the options and topics that name it. */
-  readonly #nodes = new Map<string, { holders: number; isRefusing: boolean }>();
+  /** By URL. */
+  readonly #nodes = new Map<string, NamedNode>();
   /** The private IP address to which each URL with a name has last led. */
   #hosts = new Map<string, string>();
 
@@ -34,6 +44,10 @@ export class BootstrapNodes {
 
   get isAnyRefusing(): boolean {
     return [...this.#nodes.values()].some(({ isRefusing }) => isRefusing);
+  }
+
+  get(url: string): Readonly<NamedNode> | undefined {
+    return this.#nodes.get(url);
   }
 
   /** An unreadable record permits nothing, and the next link replaces it. */
@@ -69,7 +83,15 @@ export class BootstrapNodes {
     this.#store.writeMeta(HOSTS_KEY, encodePayload([...this.#hosts]));
   }
 
-  /** A dial of any address has failed, or its link has ended. */
+  /** A dial of any address has succeeded, or has failed with `error`. */
+  dialled(address: string, error?: HearsayError): void {
+    const node = this.#nodes.get(parseAddress(address).url);
+    if (node === undefined) return;
+    node.error = error;
+    if (error !== undefined) node.isRefusing = error.code === 'HEARSAY_REFUSED';
+  }
+
+  /** The link at any address has ended. */
   ended(address: string, isRefusal: boolean): void {
     const node = this.#nodes.get(parseAddress(address).url);
     if (node !== undefined) node.isRefusing = isRefusal;

@@ -18,12 +18,21 @@ export interface PalLinkStatus {
   };
 }
 
+export function palLinkStatuses(
+  all: Iterable<PeerState>,
+  nowMs: number,
+  book: { of(peer: PeerId): readonly string[]; reachedMs(peer: PeerId): number | undefined },
+): readonly PalLinkStatus[] {
+  const pals = [...all].filter(({ isPal }) => isPal);
+  return pals.map((pal) => palLinkStatus(pal, nowMs, book.of(pal.peer).length > 0, book.reachedMs(pal.peer)));
+}
+
 /**
  * Summarises the connection manager's state of a pal.
  * @param nowMs the time on the connection manager's monotonic clock
  * @param reachedMs how long ago the peer was last reached, by the address book. `undefined` if never
  */
-export function palLinkStatus(
+function palLinkStatus(
   { peer, link, sinceMs, next, failures }: PeerState,
   nowMs: number,
   hasAddress: boolean,
