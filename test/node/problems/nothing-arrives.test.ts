@@ -281,6 +281,17 @@ const WITHOUT_A_LINK: readonly SetUp[] = [
     remedy: /name a `hearsay relay`/,
   },
   {
+    name: 'a relay that is full',
+    make: async (town) => {
+      const relay = await town.start('relay', { relay: 'anybody', limits: { maxCarriedStrangers: 1 } });
+      const options = { listen: false as const, bootstrap: relay.addresses };
+      for (const name of ['Bob', 'Cat']) await town.run(await town.start(name, options));
+      return waitingAt(town, options);
+    },
+    cause: /gives this node no relay address\. It is full/,
+    remedy: /Name a further relay/,
+  },
+  {
     name: 'a relay whose proxy passes only its root on',
     make: (town) =>
       dialling({ listen: false, ...withoutPath(town.network, 'Ann', '/wait') }, { relay: 'anybody' })(town),

@@ -83,10 +83,14 @@ describe("a topic's events", () => {
   });
 
   test('the user for whom a relay has no address left is told that it was refused', async () => {
-    const relay = await start('relay', { relay: 'anybody', discover: false, limits: { maxCarriedStrangers: 1 } });
-    await page('ann', relay);
+    const relay = await world.printing('relay', {
+      relay: 'anybody',
+      discover: false,
+      limits: { maxCarriedStrangers: 1 },
+    });
+    await world.page('ann', relay);
     await world.pass(2);
-    const { events } = await joined(await page('bob', relay));
+    const { events } = await joined(await world.page('bob', relay));
     await world.pass(15);
     expect(reasonsIn(events)).toEqual(['refused']);
   });
