@@ -13,8 +13,11 @@ const ANNOUNCE_GROUP = '224.0.0.1';
 const LIFETIME_S = 7_200;
 /** The minimum interval between renewals, however short a lifetime the router grants. */
 const MIN_RENEW_MS = 500;
-/** The delay before asking again when no router answered, in case the router has been replaced. */
-const RETRY_MS = 3_600_000;
+/**
+ * The pause after an unanswered request doubles from the first value to the second. The client never gives up, in case
+ * the router has been replaced (our choice).
+ */
+const [MIN_RETRY_MS, MAX_RETRY_MS] = [2_000, 3_600_000];
 /** The timeouts of three attempts. RFC 6886 starts with the same values, and continues for a minute. */
 const WAITS_MS = [250, 500, 1_000];
 
@@ -26,10 +29,19 @@ export interface Endpoint {
 /** The external endpoint of a mapping, or `undefined` if no router mapped the port. */
 export type OpenPort = Endpoint | undefined;
 
+/** A mapping that a router has granted. Its times are those of `performance.now`. */
+interface Lease {
+  readonly router: Endpoint;
+  readonly open: Endpoint;
+  readonly renewAtMs: number;
+  readonly endsAtMs: number;
+}
+
 /**
- * Maps a port, and renews the mapping until the returned function is called.
+ * Maps a port, and renews the mapping until the returned function is called. A mapping outlasts unanswered renewals
+ * until its lease ends. After a wake or a router's announcement, it stays only if the router confirms it.
  * @param kinds the protocols to map. The first must succeed; the others may fail
- * @param changed called with the result of each request or renewal
+ * @param changed called with the current mapping as soon as a router grants one, and after each request or renewal
  * @param routers by default, the likely routers of this computer's networks
  */
 export function openPort(
@@ -40,33 +52,32 @@ export function openPort(
 ): () => Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   let isClosed = false;
-  /** The routers that granted the mapping: at most one in each network. */
-  let openers: readonly Endpoint[] = [];
+  const leases = new Leases(port, kinds);
   let last = Promise.resolve();
   let isWaiting = false;
+  let isInDoubt = false;
   const ask = async (): Promise<void> => {
     clearTimeout(timer);
+    const mustConfirm = isInDoubt;
+    isInDoubt = false;
     isWaiting = false;
     if (isClosed) return;
-    const answers = (await Promise.all(routers().map((router) => askRouter(router, port, kinds)))).filter(
-      (each) => each !== undefined,
-    );
-    openers = answers.map(({ router }) => router);
-    const [answer] = answers;
-    if (isClosed) return;
-    changed(answer?.open);
-    timer = setTimeout(
-      askAgain,
-      answer === undefined ? RETRY_MS : Math.max(MIN_RENEW_MS, answer.lifetimeS * 500),
-    ).unref();
+    const report = (): void => void (isClosed || changed(leases.open));
+    await leases.renew(routers(), mustConfirm, report);
+    report();
+    if (!isClosed) timer = setTimeout(askAgain, leases.nextDelayMs()).unref();
   };
   const askAgain = (): void => {
     if (isWaiting) return;
     isWaiting = true;
     last = last.then(ask);
   };
-  const stopWaking = onWake(askAgain);
-  const stopListening = listenForAnnouncements(askAgain);
+  const doubt = (): void => {
+    isInDoubt = true;
+    askAgain();
+  };
+  const stopWaking = onWake(doubt);
+  const stopListening = listenForAnnouncements(doubt);
   askAgain();
   return async () => {
     isClosed = true;
@@ -74,10 +85,61 @@ export function openPort(
     stopListening();
     clearTimeout(timer);
     await last;
-    const end = (router: Endpoint, kind: PortKind): Promise<unknown> =>
-      exchange(router, mapRequest(port, 0, kind), (answer) => readMapped(answer, kind), WAITS_MS.slice(0, 1));
-    await Promise.all(openers.flatMap((router) => kinds.map((kind) => end(router, kind))));
+    await leases.release();
   };
+}
+
+/** The leases of one port: at most one in each network. */
+class Leases {
+  readonly #port: number;
+  readonly #kinds: readonly [PortKind, ...PortKind[]];
+  /** One place for each router that was asked last. The first lease is the one in use. */
+  #held: (Lease | undefined)[] = [];
+  #retryMs = MIN_RETRY_MS;
+
+  constructor(port: number, kinds: readonly [PortKind, ...PortKind[]]) {
+    this.#port = port;
+    this.#kinds = kinds;
+  }
+
+  get open(): OpenPort {
+    return this.#all[0]?.open;
+  }
+
+  get #all(): readonly Lease[] {
+    return this.#held.filter((lease) => lease !== undefined);
+  }
+
+  /** @param mustConfirm whether a router's silence ends its lease */
+  async renew(routers: readonly Endpoint[], mustConfirm: boolean, granted: () => void): Promise<void> {
+    if (mustConfirm) this.#retryMs = MIN_RETRY_MS;
+    this.#held = routers.map(({ host, port }) =>
+      this.#all.find(({ router }) => router.host === host && router.port === port),
+    );
+    const ask = async (router: Endpoint, i: number): Promise<void> => {
+      const kept = mustConfirm ? undefined : this.#held[i];
+      const lease = await askRouter(router, this.#port, this.#kinds, kept);
+      this.#held[i] = lease === kept && (kept?.endsAtMs ?? 0) <= performance.now() ? undefined : lease;
+      if (lease !== undefined && lease !== kept) granted();
+    };
+    await Promise.all(routers.map(ask));
+  }
+
+  /** The time until the renewal. If that is overdue, the next step of the backoff, within what is left of the lease. */
+  nextDelayMs(): number {
+    const nowMs = performance.now();
+    const { renewAtMs = nowMs, endsAtMs = Infinity } = this.#all[0] ?? {};
+    const isOverdue = renewAtMs <= nowMs;
+    const delayMs = isOverdue ? Math.min(this.#retryMs, endsAtMs - nowMs) : renewAtMs - nowMs;
+    this.#retryMs = isOverdue ? Math.min(2 * this.#retryMs, MAX_RETRY_MS) : MIN_RETRY_MS;
+    return Math.max(MIN_RENEW_MS, delayMs);
+  }
+
+  async release(): Promise<void> {
+    const end = (router: Endpoint, kind: PortKind): Promise<unknown> =>
+      exchange(router, mapRequest(this.#port, 0, kind), (answer) => readMapped(answer, kind), WAITS_MS.slice(0, 1));
+    await Promise.all(this.#all.flatMap(({ router }) => this.#kinds.map((kind) => end(router, kind))));
+  }
 }
 
 /** Calls back when a router announces its address. @returns a function that stops listening */
@@ -96,18 +158,24 @@ function listenForAnnouncements(onAnnouncement: () => void): () => void {
   return () => socket.close();
 }
 
+/** Asks for the external address, and then for the port. @returns a new lease, or `held` if it may still be good */
 async function askRouter(
   router: Endpoint,
   port: number,
   [first, ...others]: readonly [PortKind, ...PortKind[]],
-): Promise<{ readonly router: Endpoint; readonly open: Endpoint; readonly lifetimeS: number } | undefined> {
+  held: Lease | undefined,
+): Promise<Lease | undefined> {
   const map = (kind: PortKind): Promise<Mapped | undefined> =>
     exchange(router, mapRequest(port, LIFETIME_S, kind), (answer) => readMapped(answer, kind));
   const host = await exchange(router, addressRequest(), readAddress);
-  const mapped = host === undefined ? undefined : await map(first);
-  if (host === undefined || mapped === undefined) return undefined;
+  if (host === undefined) return held;
+  const mapped = await map(first);
+  if (mapped === undefined) return host === held?.open.host ? held : undefined;
+  if (mapped.lifetimeS === 0) return undefined;
+  const [nowMs, lifetimeMs] = [performance.now(), Math.min(mapped.lifetimeS, LIFETIME_S) * 1_000];
   await Promise.all(others.map(map));
-  return { router, open: { host, port: mapped.externalPort }, lifetimeS: mapped.lifetimeS };
+  const open = { host, port: mapped.externalPort };
+  return { router, open, renewAtMs: nowMs + lifetimeMs / 2, endsAtMs: nowMs + lifetimeMs };
 }
 
 /** Retransmits a request until a valid answer arrives. @returns `undefined` if none does */
