@@ -8,3 +8,14 @@ test.each<[string, unknown]>([
   const { message } = new HearsayError('HEARSAY_BAD_CONFIG', { field: 'name', rule: 'to be a name', value });
   expect(message).toMatch(/^[ -~\u00b7]*2J\u00b7b"?`$/);
 });
+
+test.each([
+  'Give a contact such as mailto:you@app.example.',
+  'C:\\Users\\ann@home is locked.',
+  'file:///app/node_modules/@scope/name is missing.',
+  'ws://192.0.2.1:7700 needs `npm install @scope/name`.',
+])('an error takes nothing for a password in: %s', (message) => {
+  const cause = new Error(message);
+  const error = new HearsayError('HEARSAY_BAD_CONFIG', { field: 'name', message, value: message, cause });
+  expect([error.message, error.value, error.cause]).toEqual([message, message, cause]);
+});

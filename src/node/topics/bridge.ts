@@ -237,7 +237,7 @@ function directionOf(from: Topic, to: Topic, options: BridgeOptions): Direction 
 export function expectOptions(options: object, known: readonly string[]): void {
   expectObject('options', options);
   for (const [field, value] of Object.entries(options)) {
-    expect(known.includes(field), field, `to be one of the known options: ${known.join(', ')}`, value);
+    expect(known.includes(field), field, `to be one of the known options: ${known.join(', ')}`, field);
     if (field === 'filter' || field === 'map')
       expect(value === undefined || typeof value === 'function', field, 'to be a function', value);
   }

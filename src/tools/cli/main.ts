@@ -1,6 +1,6 @@
 /** The `hearsay` CLI: parses the arguments, runs a command, and returns its exit code. See docs/reference/cli.md. */
 import { Command, CommanderError } from 'commander';
-import { HearsayError, type ErrorCode } from '../../base/errors.ts';
+import { HearsayError, redact, type ErrorCode } from '../../base/errors.ts';
 import { packageVersion } from '../package-paths.ts';
 import { HOME } from './shared-command-options.ts';
 import { addChat } from './commands/chat.ts';
@@ -49,7 +49,7 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
     // The reader of standard output closed the pipe, which is no failure.
     if ((error as NodeJS.ErrnoException | undefined)?.code === 'EPIPE') return EXIT.ok;
-    note(terminal, `hearsay: ${withoutDatabaseUrl(explain(error))}`, 'red');
+    note(terminal, `hearsay: ${redact(explain(error))}`, 'red');
     return error instanceof HearsayError && USAGE.has(error.code) ? EXIT.usage : EXIT.failed;
   }
 }
@@ -78,7 +78,8 @@ export function program(terminal: Terminal, failed: () => void): Command {
     .hook('preAction', (_, command) => warnRoot(command, terminal))
     .configureOutput({
       writeOut: (text) => void output.write(text),
-      writeErr: (text) => void errors.write(withoutDatabaseUrl(text)),
+      writeErr: (text) => void errors.write(text),
+      outputError: (text, write) => write(redact(withoutFlagValue(text))),
       getOutHasColors: () => showsColours(output),
       getErrHasColors: () => showsColours(errors),
     })
@@ -105,9 +106,9 @@ export function program(terminal: Terminal, failed: () => void): Command {
   return hearsay;
 }
 
-/** An error quotes the value of a mistyped flag, and a database's URL holds a password. */
-function withoutDatabaseUrl(text: string): string {
-  return text.replace(/(postgres(?:ql)?:\/\/)\S+?(?=['`]?(\s|$))/g, '$1…');
+/** The value of a misspelt flag may be a password. */
+function withoutFlagValue(text: string): string {
+  return text.replace(/(unknown option '[^=']*=).*'/s, "$1…'");
 }
 
 function explain(error: unknown): string {
