@@ -2,6 +2,7 @@
 import { pageHost } from '#platform';
 import { HearsayError, type ErrorCode } from '../../../base/errors.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
+import { isRelayAddress } from '../../../transport/address/url-paths.ts';
 import { unreachable } from '../../../transport/transport.ts';
 import type { BootstrapNodes } from './bootstrap-nodes.ts';
 
@@ -35,9 +36,9 @@ export class BootstrapFailures {
     return [...this.#errors.values()].some((error) => error?.code !== 'HEARSAY_NOT_SUPPORTED');
   }
 
-  /** Whether the last dial of a node failed. */
-  get hasFailed(): boolean {
-    return [...this.#errors.values()].some((error) => error !== undefined);
+  /** The URLs whose last dial failed. */
+  get failed(): readonly string[] {
+    return this.#urls.filter((url) => !this.isWorking(url));
   }
 
   /** Whether this is the URL of a node of `bootstrap` whose last dial, if any, succeeded. */
@@ -68,9 +69,14 @@ export class BootstrapFailures {
     return new HearsayError('HEARSAY_NO_ADDRESS', { field: 'addresses', message, value: [], cause });
   }
 
-  /** Blames the relay if all of a peer's addresses are at nodes of `bootstrap` that this one cannot dial. */
-  async explainNoAnswer(addresses: readonly string[]): Promise<HearsayError | undefined> {
-    const failed = addresses.map((address) =>
+  /**
+   * Blames the relay if all of a peer's relay addresses are at nodes of `bootstrap` that this one cannot dial. Its direct
+   * addresses prove nothing unless one has answered, since most are behind a router.
+   * @param cause the error of the dial of all addresses
+   */
+  async explainNoAnswer(addresses: readonly string[], cause: unknown): Promise<HearsayError | undefined> {
+    const isUnanswered = cause instanceof HearsayError && cause.code === 'HEARSAY_UNREACHABLE';
+    const failed = (isUnanswered ? addresses.filter(isRelayAddress) : addresses).map((address) =>
       [...this.#errors].find(([url, error]) => error !== undefined && address.startsWith(`${url}/to/`)),
     );
     if (failed.length === 0 || failed.includes(undefined)) return undefined;

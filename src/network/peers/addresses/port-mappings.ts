@@ -20,6 +20,11 @@ export class PortMappings {
     return [...this.#forwarded.values()];
   }
 
+  /** Whether the first answer to a request is still due. */
+  get isAsking(): boolean {
+    return this.#closings.length > 0 && this.answer === 'not-asked';
+  }
+
   /** Whether the address is a mapping that no public host has used yet. Routers report mappings that do not work. */
   isUnproven(address: string): boolean {
     return !this.#isProven && this.addresses.includes(address);

@@ -15,3 +15,15 @@ test('invite redials a relay that is back after an outage, although the back-off
   await network.node('relay', { relay: 'anybody' }, relay);
   await expect(bob.pals.redeem(await ann.pals.invite())).resolves.toBeDefined();
 });
+
+test('a guest whose relay is down blames it, although the invite also has a direct address', async () => {
+  const network = new TestNetwork();
+  const relay = await network.node('relay', { relay: 'anybody' });
+  const bootstrap = relay.addresses;
+  const ann = await network.node('ann', { announce: 'memory://192.168.0.7', listen: false, bootstrap });
+  const link = await ann.pals.invite();
+  expect(ann.addresses).toHaveLength(2);
+  await Promise.all([ann.close(), relay.close()]);
+  const bob = await network.node('bob', { bootstrap });
+  await expect(bob.pals.redeem(link)).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', field: 'relay' });
+});

@@ -94,6 +94,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ],
     plan: 75,
   },
+  'hasty-invite': {
+    fault: 'an invite of a node that listens does not wait for the first dial of its relay',
+    changes: [['peers/addresses/until-addresses-settle.ts', 'connections.searches.some(mayGrant)', 'false']],
+    plan: 15,
+  },
   'no-firewalls': {
     fault: 'a public address of an interface replaces the relay',
     changes: [['peers/addresses/direct-addresses.ts', 'networkOf(own) !== undefined', 'true']],
