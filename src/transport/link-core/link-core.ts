@@ -247,7 +247,8 @@ export class LinkCore {
     const { peer, heardGoaway } = connection;
     if (peer === undefined) return;
     this.#context.links.delete(peer);
-    this.#context.emit({ type: 'Down', peer, reason, isBroken: reason === LOST && !heardGoaway });
+    const isBroken = (reason === LOST || reason === 'silent') && !heardGoaway;
+    this.#context.emit({ type: 'Down', peer, reason, isBroken });
     // Messages still in flight on losing connections belong to this link, and must not reach the next one.
     for (const other of this.#context.connections.in('losing'))
       if (other.peer === peer) this.#context.leave(other, reason);

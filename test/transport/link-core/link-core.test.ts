@@ -75,7 +75,7 @@ const down = (peer: PeerId, reason = 'lost'): LinkEffect => ({
   type: 'Down',
   peer,
   reason,
-  isBroken: reason === 'lost',
+  isBroken: reason === 'lost' || reason === 'silent',
 });
 const swap = (connection: number, peer: PeerId): LinkEffect => ({ type: 'Switch', peer, connection });
 const sayGoaway = (connection: number): LinkEffect => ({ type: 'Goaway', connection, reason: 'duplicate' });

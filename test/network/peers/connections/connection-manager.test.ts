@@ -503,11 +503,28 @@ describe('relay reservations', () => {
   });
 
   test('a relay reservation outlives the link, is renewed with the next one, and ends with the friendship', () => {
-    const story = new Story().befriends(ann, AT_ANN).happens(opens(ann, AT_ANN)).loses(ann);
+    const story = new Story().befriends(ann, AT_ANN).happens(opens(ann, AT_ANN)).loses(ann, 'closing');
     expect(story.people.relayAddresses).toEqual([`${AT_ANN}/to/us`]);
     expect(relayAddresses(story.links(ann, AT_ANN))).toEqual(['Reserve ann', 'RelayAddressesChanged', 'Reserve ann']);
     expect(relayAddresses(story.happens(closes(ann, 'refused')))).toEqual([]);
     expect(relayAddresses(story.drops(ann))).toEqual([`DropReservation ${AT_ANN}/to/us`, 'RelayAddressesChanged']);
+  });
+
+  test.each([
+    {
+      link: "a relay's link that breaks",
+      peer: ann,
+      reason: 'lost',
+      did: [`ReplaceStandbys ${AT_ANN}/to/us`, 'Probe bob'],
+    },
+    { link: "another peer's link that breaks", peer: cat, reason: 'lost', did: ['Probe ann', 'Probe bob'] },
+    { link: "a relay's link that it closes", peer: ann, reason: 'closing', did: [] },
+    { link: "another peer's link that it closes", peer: cat, reason: 'closing', did: [] },
+  ])('$link leads to $did, and the reservations stay', ({ peer, reason, did }) => {
+    const story = new Story().befriends(ann, AT_ANN).befriends(bob, AT_BOB).links(cat, undefined, true);
+    story.happens(opens(ann, AT_ANN)).happens(opens(bob, AT_BOB)).did();
+    expect(story.loses(peer, reason).did()).toEqual(did);
+    expect(story.people.relayAddresses).toHaveLength(2);
   });
 
   test('a relay reservation that opens when its friend has gone, or is elsewhere, is left', () => {

@@ -37,6 +37,7 @@ function stage(): {
       listenAtRelay: () => new Promise((resolve, reject) => opening.push({ resolve, reject })),
       isDialled: () => true,
       isUp: () => true,
+      probe: (peer) => void log.push(`probe ${peer[0]}`),
       disconnect: (_peer, reason) => void log.push(`end ${reason}`),
     },
     found: (_peer, address) => log.push(`found ${address}`),
@@ -88,6 +89,19 @@ test('a relay reservation that does not open, or is lost, is asked for again', a
   await turn();
   clock.advance(2_000);
   expect(log).toEqual(['doors: ws://ann/to/us', 'doors: ', 'ask for a door']);
+  steps.close();
+});
+
+test("a stranger's broken link tests the link to the relay, and only that link's end replaces the standby connections", async () => {
+  const { steps, log, opening } = stage();
+  const stranger = 'b'.repeat(64) as PeerId;
+  steps.answered(ann, undefined);
+  opening[0]?.resolve({ ...reservation(() => undefined), replaceStandbys: () => void log.push('replace') });
+  await turn();
+  steps.dispatch({ type: 'Linked', peer: stranger, address: undefined, isRelayed: true });
+  log.length = 0;
+  for (const peer of [stranger, ann]) steps.dispatch({ type: 'LinkLost', peer, reason: 'lost', isBroken: true });
+  expect(log).toEqual(['probe a', 'replace']);
   steps.close();
 });
 
