@@ -6,6 +6,8 @@ export class Host {
   readonly index: number;
   /** How often it has got other IP addresses. */
   moves = 0;
+  /** How often its router has got another public IP address. */
+  routerMoves = 0;
   hasContainer = false;
   /** Whether its line holds back all that it receives. */
   isStalled = false;
@@ -26,7 +28,12 @@ export class Host {
     const { kind, site } = this.plan;
     const hasOwn = kind === 'public' || kind === 'firewalled';
     const number = hasOwn ? this.index : 10_000 + site;
-    return `${20 + (hasOwn ? this.moves : 0)}.1.${number >> 7}.${2 + (number % 128)}`;
+    return `${20 + (hasOwn ? this.moves : this.routerMoves)}.1.${number >> 7}.${2 + (number % 128)}`;
+  }
+
+  /** Changes when its open connections to `remote` die silently. Those within a site do not cross the router. */
+  pathTo(remote: Host): number {
+    return this.moves + (remote.plan.site === this.plan.site ? 0 : this.routerMoves);
   }
 
   /** The addresses of its interfaces. All homes use the same range. */

@@ -16,6 +16,7 @@ const VIEWS = 'hyparview/views/partial-views.ts';
 const SEARCH = 'hyparview/protocol/neighbor-search.ts';
 const OVERLAY = 'peers/overlays/topic-overlay.ts';
 const BOOTSTRAP = 'peers/addresses/bootstrap-nodes.ts';
+const RELAY = 'relay/relay-server.ts';
 const CONNECTIONS = 'peers/connections/connection-manager.ts';
 
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
@@ -98,6 +99,21 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'an invite of a node that listens does not wait for the first dial of its relay',
     changes: [['peers/addresses/until-addresses-settle.ts', 'connections.searches.some(mayGrant)', 'false']],
     plan: 15,
+  },
+  'oldest-standby-rung': {
+    fault: 'a relay rings the dead standby connections of a host that has moved',
+    changes: [[RELAY, 'callee.waiting.pop()', 'callee.waiting.shift()']],
+    plan: 'laptopMoves',
+  },
+  'newest-standby-refused': {
+    fault: 'dead standby connections leave no room for live ones',
+    changes: [[RELAY, 'callee.waiting.shift()?.connection.terminate()', 'standby.connection.terminate()']],
+    plan: 'laptopMovesTwice',
+  },
+  'standbys-outlive-link': {
+    fault: 'a node keeps its standby connections after its link to the relay has broken',
+    changes: [[CONNECTIONS, 'broken.reservation?.address', 'undefined']],
+    plan: 'routerRenumbered',
   },
   'no-firewalls': {
     fault: 'a public address of an interface replaces the relay',

@@ -59,6 +59,12 @@ function stalledMate(server: HostPlan, kind: Kind): Plan {
   return planOf([server, ann, bob], [...[server, ann].flatMap(arrive), { do: 'stall', host: 'Ann' }, ...arrive(bob)]);
 }
 
+/** A user of a relay gets `count` new IP addresses in a row. */
+function newAddress(how: 'roam' | 'renumber', count: number): Plan {
+  const hosts = [RELAY, user('Ann', 'nat', 1)];
+  return planOf(hosts, [...hosts.flatMap(arrive), { do: how, host: 'Ann', count }], 'relay');
+}
+
 export const WRITTEN = {
   lateMember: lateOpening('both'),
   lateFeed: lateOpening('tell'),
@@ -67,4 +73,7 @@ export const WRITTEN = {
   earlyReader: earlyReader(),
   stallAtRelay: stalledMate(RELAY, 'page'),
   stallAtBlindHost: stalledMate({ ...MEMBER, topics: {} }, 'public'),
+  laptopMoves: newAddress('roam', 1),
+  laptopMovesTwice: newAddress('roam', 2),
+  routerRenumbered: newAddress('renumber', 1),
 } satisfies Readonly<Record<string, Plan>>;
