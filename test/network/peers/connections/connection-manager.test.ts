@@ -470,7 +470,7 @@ describe('relay reservations', () => {
 
   test.each([
     { end: opens(ann, ADDRESS), standing: 'relay' },
-    { end: closes(ann, 'refused'), standing: 'relay' },
+    { end: closes(ann, 'refused'), standing: 'full' },
     { end: closes(ann, 'forbidden'), standing: 'other' },
   ])('a named node counts as $standing after $end.type $end.why', ({ end, standing }) => {
     const story = new Story().needs(ADDRESS).links(ann, ADDRESS).finds(ADDRESS, ann);

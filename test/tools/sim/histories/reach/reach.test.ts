@@ -14,7 +14,9 @@ beforeAll(async () => {
 afterAll(() => pool.close());
 
 test.each(SEEDS)('in network %i, whoever the manual connects gets a line', async (seed) => {
-  expect((await pool.run(draw(seed))).outcome).toMatchObject({ violation: undefined });
+  const { outcome } = await pool.run(draw(seed));
+  expect(outcome).toBeDefined();
+  expect(outcome?.violation).toBeUndefined();
 });
 
 test('the seeds draw partitions, and release 0.11 as a user, a member and a relay', () => {
