@@ -117,7 +117,8 @@ export class LinkEffectRunner {
     const wasRelayed = link.isRelayed;
     const { isRelayed, channel } = Object.assign(link, this.#over(id));
     channel.resume(link.sent);
-    if (wasRelayed !== isRelayed) this.#eventQueue.add(() => this.#options.events.onMoved(peer, isRelayed));
+    const dialled = this.#connections.get(id)?.address;
+    if (wasRelayed !== isRelayed) this.#eventQueue.add(() => this.#options.events.onMoved(peer, isRelayed, dialled));
   }
 
   #over(connection: ConnectionId): Pick<OpenLink, 'connection' | 'channel' | 'isRelayed' | 'probedAtFrames'> {

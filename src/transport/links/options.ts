@@ -16,8 +16,11 @@ export interface LinkEvents {
     peer: PeerId,
     info: { readonly dialled: string | undefined; readonly host: string; readonly isRelayed: boolean },
   ): void;
-  /** The link migrated from a relayed connection to a direct one, or back. `isRelayed`: it is now relayed. */
-  onMoved(peer: PeerId, isRelayed: boolean): void;
+  /**
+   * The link migrated from a relayed connection to a direct one, or back. `isRelayed`: it is now relayed. `dialled`: the
+   * address of the new connection, if we dialled it.
+   */
+  onMoved(peer: PeerId, isRelayed: boolean, dialled: string | undefined): void;
   /** The link is gone. The last messages may not have arrived. `isBroken`: neither side ended it. */
   onDown(peer: PeerId, reason: string, isBroken: boolean): void;
   /** Delivers one message. The bytes may be a view of a frame of up to 64 KiB, so copy a small part to retain it. */

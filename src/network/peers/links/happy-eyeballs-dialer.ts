@@ -3,6 +3,7 @@ import { localHosts, pageHost } from '#platform';
 import { HearsayError, type ErrorCode } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { formatAddress, parseAddress } from '../../../transport/address/address.ts';
+import { isNearbyAddress } from '../../../transport/address/url-paths.ts';
 import { splitByLikelihood } from '../../../transport/address/dial-order.ts';
 import { firstToAnswer } from '../../../transport/happy-eyeballs.ts';
 import type { Links } from '../../../transport/links/links.ts';
@@ -49,6 +50,12 @@ export async function connectPeer(
       cause: errors.at(-1),
     })
   );
+}
+
+/** The URL at which a dial can be repeated. The address of a LAN listener rotates, so it has none. */
+export function lastingUrlOf(dialled: string | undefined): string | undefined {
+  const url = dialled === undefined ? undefined : parseAddress(dialled).url;
+  return url === undefined || isNearbyAddress(url) ? undefined : url;
 }
 
 /** Own addresses, cached since joins cause hundreds of dials a second. A clock that goes back expires it. */

@@ -115,6 +115,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [[CONNECTIONS, 'broken.reservation?.address', 'undefined']],
     plan: 'routerRenumbered',
   },
+  'moved-link': {
+    fault: 'a node asks for no reservation on a relayed link that its own dial has made direct',
+    changes: [['peers/network-layer.ts', 'isRelayed ? undefined : lastingUrlOf(dialled)', 'undefined']],
+    plan: 'calledBeforeOwnDial',
+  },
   'no-firewalls': {
     fault: 'a public address of an interface replaces the relay',
     changes: [['peers/addresses/direct-addresses.ts', 'networkOf(own) !== undefined', 'true']],

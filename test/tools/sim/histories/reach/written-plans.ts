@@ -65,7 +65,22 @@ function newAddress(how: 'roam' | 'renumber', count: number): Plan {
   return planOf(hosts, [...hosts.flatMap(arrive), { do: how, host: 'Ann', count }], 'relay');
 }
 
+/** Ann restarts, and her slow resolver lets S call her through Bob before her own dial takes the link. Bob then goes. */
+function calledBeforeOwnDial(): Plan {
+  const given = { bootstrap: [], topics: {} };
+  const ann = user('Ann', 'nat', 1, { ...given, resolver: { delayMs: 5_000 } });
+  const hosts = [{ ...MEMBER, topics: {} }, ann, user('Bob', 'public', 2, given)];
+  const invites = ['S', 'Bob'].map((host): Step => ({ do: 'invite', host, guest: 'Ann' }));
+  const restart: Step[] = [{ do: 'check' }, { do: 'kill', host: 'Ann' }, ...arrive(ann), { do: 'wait', ms: 10_000 }];
+  const last: Step[] = [
+    { do: 'kill', host: 'Bob' },
+    { do: 'invite', host: 'Ann' },
+  ];
+  return planOf(hosts, [...hosts.flatMap(arrive), ...invites, ...restart, ...last], 'friends');
+}
+
 export const WRITTEN = {
+  calledBeforeOwnDial: calledBeforeOwnDial(),
   lateMember: lateOpening('both'),
   lateFeed: lateOpening('tell'),
   restartWithoutSeed: restartWithoutSeed(false),
