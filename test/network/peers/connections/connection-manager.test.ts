@@ -510,6 +510,13 @@ describe('relay reservations', () => {
     expect(relayAddresses(story.drops(ann))).toEqual([`DropReservation ${AT_ANN}/to/us`, 'RelayAddressesChanged']);
   });
 
+  test('a relay reservation stays if the next link to its relay is a relayed one', () => {
+    const story = new Story().befriends(ann, AT_ANN).happens(opens(ann, AT_ANN)).loses(ann, 'closing');
+    story.did();
+    expect(story.links(ann, `${AT_BOB}/to/ann`, true).did()).toEqual(['Reserve ann']);
+    expect(story.people.relayAddresses).toEqual([`${AT_ANN}/to/us`]);
+  });
+
   test.each([
     {
       link: "a relay's link that breaks",
