@@ -17,8 +17,8 @@ export interface LinkEvents {
     info: { readonly dialled: string | undefined; readonly host: string; readonly isRelayed: boolean },
   ): void;
   /**
-   * The link migrated from a relayed connection to a direct one, or back. `isRelayed`: it is now relayed. `dialled`: the
-   * address of the new connection, if we dialled it.
+   * The link migrated from a relayed connection to a direct one, or back. `isRelayed`: it is now relayed. `dialled`:
+   * the address of the new connection, if we dialled it.
    */
   onMoved(peer: PeerId, isRelayed: boolean, dialled: string | undefined): void;
   /** The link is gone. The last messages may not have arrived. `isBroken`: neither side ended it. */

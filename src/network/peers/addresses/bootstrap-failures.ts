@@ -70,8 +70,8 @@ export class BootstrapFailures {
   }
 
   /**
-   * Blames the relay if all of a peer's relay addresses are at nodes of `bootstrap` that this one cannot dial. Its direct
-   * addresses prove nothing unless one has answered, since most are behind a router.
+   * Blames the relay if all of a peer's relay addresses are at nodes of `bootstrap` that this one cannot dial. Its
+   * direct addresses prove nothing unless one has answered, since most are behind a router.
    * @param cause the error of the dial of all addresses
    */
   async explainNoAnswer(addresses: readonly string[], cause: unknown): Promise<HearsayError | undefined> {

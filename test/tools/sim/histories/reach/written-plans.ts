@@ -65,7 +65,7 @@ function newAddress(how: 'roam' | 'renumber', count: number): Plan {
   return planOf(hosts, [...hosts.flatMap(arrive), { do: how, host: 'Ann', count }], 'relay');
 }
 
-/** Ann restarts, and her slow resolver lets S call her through Bob before her own dial takes the link. Bob then goes. */
+/** Ann restarts. Her resolver is slow, so S calls her through Bob before her own dial takes the link. Bob goes. */
 function calledBeforeOwnDial(): Plan {
   const given = { bootstrap: [], topics: {} };
   const ann = user('Ann', 'nat', 1, { ...given, resolver: { delayMs: 5_000 } });
