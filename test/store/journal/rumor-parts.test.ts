@@ -1,6 +1,6 @@
 /** A journal inside a database, as in a browser, has an index, so that a start need not read its old records. */
 import { Buffer } from 'node:buffer';
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { valueKey } from '../../../src/store/database/key-layout.ts';
 import { CHECKPOINT_KEY } from '../../../src/store/journal/write-behind.ts';
 import { commit, damage, indexed, newLevel, PARTS, start, visit, write } from './indexed-journal.ts';
@@ -61,4 +61,20 @@ test('an index of another journal is ignored', async () => {
   await visit(level, (store) => write(store, parts));
   await level.put(key, (await (await indexed()).get(key))!);
   expect(await visit(level)).toMatchObject({ read: 16, parts });
+});
+
+test('the list of parts follows writes and truncations, and a further look at it reads no record', async () => {
+  const level = await indexed();
+  const { store } = await start(level);
+  await store.findRumors('album');
+  await write(store, [9]);
+  await store.dropRumors(store.direct.journal.oldestEnd!);
+  const iterator = jest.spyOn(level, 'iterator');
+  const parts = await store.findRumors('album');
+  expect(iterator).not.toHaveBeenCalled();
+  iterator.mockRestore();
+  await store.close();
+  const next = await start(level);
+  expect([parts.length, parts]).toEqual([3, await next.store.findRumors('album')]);
+  await next.store.close();
 });
