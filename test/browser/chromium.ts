@@ -40,6 +40,8 @@ export interface Tab {
   /** Runs the text of a script. */
   load(script: string): Promise<void>;
   reload(): Promise<void>;
+  /** Leaves the page as by a link, and waits until the next one has loaded. */
+  follow(url: string): Promise<void>;
   /** Closes and deletes the databases of the page's origin, as a user can. */
   clearDatabases(): Promise<void>;
   /** What the browser logged so far: broken policies, exceptions, failed requests. */
@@ -300,6 +302,7 @@ export async function openBrowser(
       frame: (part) => ({ run: runIn(() => contextOf(part)) }),
       load: async (script) => void (await tell('Runtime.evaluate', { expression: script })),
       reload: () => loaded('Page.reload'),
+      follow: (link) => loaded('Page.navigate', { url: link }),
       clearDatabases: async () => {
         const { origin } = new URL(url);
         await tell('Storage.clearDataForOrigin', { origin, storageTypes: 'indexeddb' });

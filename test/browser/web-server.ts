@@ -51,7 +51,7 @@ export async function serve(
   const answer: RequestListener = ({ url = '' }, response) => {
     requested.push(url);
     const script = scripts[url];
-    const found = url === '/' || script !== undefined;
+    const found = url.split('?')[0] === '/' || script !== undefined;
     response.writeHead(found ? 200 : 404, { 'Content-Type': script === undefined ? 'text/html' : 'text/javascript' });
     response.end(script ?? (found ? PAGE : ''));
   };

@@ -136,6 +136,11 @@ export async function openWebKit(): Promise<Browser> {
         }
       },
       load: (script) => execute(script),
+      async follow(link) {
+        await execute('globalThis.isOld = true');
+        await at('POST', '/url', { url: link });
+        await loaded();
+      },
       async reload() {
         await execute('globalThis.isOld = true');
         await at('POST', '/refresh', {});

@@ -1,10 +1,14 @@
 /**
- * Idempotency keys for the actions that have waited for the node. Two tabs can get the same action through the stash,
- * and a page can close between an action's commit and its answer. So each action saves a receipt in its own commit.
+ * Idempotency keys for a tab's actions. Two tabs can get the same action through the stash, and a page can close
+ * between an action's commit and its answer. So each action saves a receipt in its own commit.
+ *
+ * The actions that start at once commit in order. Their ids are `<series>.<serial>`, and a series has one receipt, its
+ * highest serial. So a busy tab does not push out the receipts of a frozen one.
  */
 import { Observable, startWith } from 'rxjs';
 import { forget, save, type Agent, type Bowl, type Effect, type Effects, type Emission } from '../../base/agent.ts';
 import { isPromise, isStream, listOf } from '../../base/effect-guards.ts';
+import { traitsOf, withTraits } from '../../base/traits.ts';
 
 /** Twice the events that wait in a tab by default (our choice). */
 export const MAX_RECEIPTS = 2_000;
@@ -14,31 +18,44 @@ const RECEIPTS = '/~/tabs/receipt/';
 const SLOTS = '/~/tabs/slot/';
 const NEXT_SLOT = '/~/tabs/next';
 
+/**
+ * `prompt`: the action starts at once, so no page can have performed it. `inherited`: it is that of another page, which
+ * may wake up and ask for the result.
+ */
+export type Origin = 'prompt' | 'waited' | 'inherited';
+
+type Receipt = number | readonly [reply?: unknown];
+
 /** The data of a poke that takes effect once for its id. No peer can send an instance of a class. */
 export class Once {
-  readonly id: string;
+  readonly key: string;
+  readonly serial: number | undefined;
   readonly data: unknown;
-  /** Set for the action of another page, which may wake up and ask for the result. */
-  readonly keepsReply: boolean;
+  readonly origin: Origin;
 
-  constructor(id: string, data: unknown, keepsReply: boolean) {
-    this.id = id;
+  constructor(id: string, data: unknown, origin: Origin) {
+    const [key = id, serial] = id.split('.');
+    this.key = key;
+    this.serial = serial === undefined ? undefined : Number(serial);
     this.data = data;
-    this.keepsReply = keepsReply;
+    this.origin = origin;
   }
 }
 
 export function withReceipts(agent: Agent): Agent {
-  return {
-    ...agent,
-    onPoke(command, bowl) {
-      const { mark, data: once } = command;
-      if (!(once instanceof Once)) return agent.onPoke?.(command, bowl);
-      const receipt = bowl.saved.get(RECEIPTS + once.id) as readonly [reply?: unknown] | undefined;
-      if (receipt !== undefined) return { type: 'reply', value: receipt[0] };
-      return withReceipt(agent.onPoke?.({ mark, data: once.data }, bowl), once, bowl);
-    },
+  const { noteCall } = traitsOf(agent);
+  const onPoke: Agent['onPoke'] = (command, bowl) => {
+    const { mark, data: once } = command;
+    if (!(once instanceof Once)) return agent.onPoke?.(command, bowl);
+    const receipt = once.origin === 'prompt' ? undefined : (bowl.saved.get(RECEIPTS + once.key) as Receipt | undefined);
+    if (typeof receipt === 'object') return { type: 'reply', value: receipt[0] };
+    if (receipt !== undefined && receipt >= (once.serial ?? 0)) return { type: 'reply', value: undefined };
+    return withReceipt(agent.onPoke?.({ mark, data: once.data }, bowl), once, bowl);
   };
+  return withTraits(
+    { ...agent, onPoke },
+    { noteCall: ({ mark, data }) => noteCall({ mark, data: data instanceof Once ? data.data : data }) },
+  );
 }
 
 function withReceipt(effects: Effects, once: Once, bowl: Bowl): Effects {
@@ -51,16 +68,17 @@ function withReceipt(effects: Effects, once: Once, bowl: Bowl): Effects {
   return new Observable<Emission>((emissions) => effects.subscribe(emissions)).pipe(startWith(completed(undefined)));
 }
 
-function receiptOf({ id, keepsReply }: Once, given: readonly Effect[], { saved }: Bowl): readonly Effect[] {
+function receiptOf({ key, serial, origin }: Once, given: readonly Effect[], { saved }: Bowl): readonly Effect[] {
+  if (saved.get(RECEIPTS + key) !== undefined) return [save(RECEIPTS + key, serial)];
   const slot = Number(saved.get(NEXT_SLOT) ?? 0);
   const oldest = saved.get(`${SLOTS}${slot}`);
   const reply = given.find((effect) => effect.type === 'reply')?.value;
   // The calls of a handle resolve with an id, an address, a flag or nothing.
-  const isKept = keepsReply && (typeof reply === 'string' || typeof reply === 'boolean');
+  const isKept = origin === 'inherited' && (typeof reply === 'string' || typeof reply === 'boolean');
   return [
     ...(typeof oldest === 'string' ? [forget(RECEIPTS + oldest)] : []),
-    save(RECEIPTS + id, isKept ? [reply] : []),
-    save(`${SLOTS}${slot}`, id),
+    save(RECEIPTS + key, serial ?? (isKept ? [reply] : [])),
+    save(`${SLOTS}${slot}`, key),
     save(NEXT_SLOT, (slot + 1) % MAX_RECEIPTS),
   ];
 }

@@ -38,6 +38,7 @@ function page(inherited: Unsaved['calls'] = [], port: Partial<ActionPort> = {}) 
   const state = { stashed: [] as Unsaved['calls'], events: [] as AgentEvent[] };
   const queue = new ActionQueue({
     limits: { maxUnread: 2, maxUnreadBytes: 1_000 },
+    newStash: () => undefined,
     stash: {
       isEmpty: false,
       put: ({ calls }) => Boolean((state.stashed = calls)),
@@ -97,7 +98,7 @@ test.each(['value', 'promise', 'stream', 'deferred'])(
   'a poke whose handler returns a %s takes effect once',
   async (mark) => {
     const { app } = await running();
-    for (const id of ['one', 'one']) await app.poke(mark, new Once(id, null, false));
+    for (const id of ['one', 'one']) await app.poke(mark, new Once(id, null, 'waited'));
     await app.poke('value');
     expect(app.peek('/')).toBe(2);
   },
@@ -105,7 +106,7 @@ test.each(['value', 'promise', 'stream', 'deferred'])(
 
 test('only the newest receipts stay', async () => {
   const { app } = await running();
-  const poke = (id: number) => app.poke('value', new Once(String(id), null, false));
+  const poke = (id: number) => app.poke('value', new Once(String(id), null, 'waited'));
   await Promise.all([...Array.from({ length: MAX_RECEIPTS + 1 }, (_, id) => id), 1, 0].map(poke));
   expect(app.peek('/')).toBe(MAX_RECEIPTS + 2);
 });
