@@ -171,7 +171,7 @@ describe('trust at run time', () => {
     expect(cat.pals.mutuals()).toEqual([bob.id]);
   });
 
-  test('an admin can change the config by poke, and others cannot', async () => {
+  test('an admin can change the config by poke until it is blocked, and others cannot', async () => {
     const network = new TestNetwork();
     const admin = await network.node('admin');
     const ann = await network.node('ann', { admins: [admin.id], bootstrap: admin.addresses });
@@ -181,14 +181,17 @@ describe('trust at run time', () => {
       onPoke: ({ data }) => poke('/steer', ann.id, 'lines', 'gossip-config', data),
       onAgent: (_wire, sign) => fact(['/answers'], 'answer', sign),
     };
-    const answers = [];
-    for (const node of [admin, stranger]) {
+    const refusalOf = async (node: HearsayNode, hops: number): Promise<string | undefined> => {
       const steering = await node.run('steer', steer);
       const answer = next(steering.watch('/answers'));
-      await steering.poke('m', { hops: node === admin ? 5 : 7 });
-      answers.push(((await answer).data as { refused?: string }).refused);
-    }
-    expect(answers).toEqual([undefined, 'forbidden']);
+      await steering.poke('m', { hops });
+      const { data } = await answer;
+      await steering.close();
+      return (data as { refused?: string }).refused;
+    };
+    expect([await refusalOf(admin, 5), await refusalOf(stranger, 7)]).toEqual([undefined, 'forbidden']);
+    await ann.pals.block(admin.id);
+    expect(await refusalOf(admin, 9)).toBe('forbidden');
     expect(await next(app.config$)).toMatchObject({ hops: 5 });
   });
 });
