@@ -106,11 +106,15 @@ test('a node waits with at most 16 links, and uninvite ends a wait', async () =>
   expect((await net.node('bob', {}, bob.remains)).pals.waiting()).toEqual(links.slice(1, 16));
 });
 
-test.each(['part', 'uninvite'])('`%s` during the dial keeps the request from leaving', async (how) => {
+test.each([
+  ['part', true],
+  ['uninvite', true],
+  ['part', false],
+])('`%s` during the dial keeps the request from leaving (wait: %s)', async (how, waits) => {
   const net = new TestNetwork();
   const [ann, bob] = [await net.node('ann'), await net.node('bob')];
   const [link, other] = [await ann.pals.invite(), await ann.pals.invite()];
-  const outcome = outcomeOf(bob.pals.redeem(link, wait));
+  const outcome = outcomeOf(bob.pals.redeem(link, { wait: waits }));
   await (how === 'part' ? bob.pals.part(ann.id) : bob.pals.uninvite(link));
   // This request follows the first on the same connection.
   await bob.pals.redeem(other);
