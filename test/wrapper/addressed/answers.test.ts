@@ -1,8 +1,16 @@
 /** An answer of `onWatch` goes no further than the message that it repeats. */
 import { describe, expect, test } from '@jest/globals';
-import { bufferCount, concatMap, map, mergeMap, pipe } from 'rxjs';
+import { bufferCount, concatMap, map, mergeMap, of, pipe } from 'rxjs';
 import * as z from 'zod';
-import { defineMarks, save, withGossip, type Agent, type GossipApp } from '../../../src/index.ts';
+import {
+  defineMarks,
+  save,
+  withGossip,
+  type Agent,
+  type Effect,
+  type Effects,
+  type GossipApp,
+} from '../../../src/index.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
 import { befriend } from '../../support/nodes.ts';
 import { FAMILY, NOTE, only, Player, Table, type Note } from './table.ts';
@@ -10,6 +18,8 @@ import { FAMILY, NOTE, only, Player, Table, type Note } from './table.ts';
 /** Saves each note, and offers all to a subscriber. It keeps the note `boom` in RAM, and fails. */
 class Archivist extends Player {
   rule: unknown = { ...NOTE, repeat: true };
+  /** The form in which `onAgent` returns its effect. */
+  form = (effect: Effect): Effects => effect;
   readonly #unsaved: Note[] = [];
 
   override async run(): Promise<void> {
@@ -23,7 +33,7 @@ class Archivist extends Player {
         const heard = marks.heard(wire, sign);
         if (heard?.mark !== 'note') return undefined;
         this.got.push(heard.data.text);
-        if (heard.data.text !== 'boom') return save(heard.data.text, heard.data);
+        if (heard.data.text !== 'boom') return this.form(save(heard.data.text, heard.data));
         this.#unsaved.push(heard.data);
         throw new Error('boom');
       },
@@ -40,7 +50,7 @@ class Archivist extends Player {
 }
 
 /** Only Ann and Bob are friends yet. */
-async function archivists(changes: { readonly rule?: unknown; readonly sharing?: object } = {}) {
+async function archivists(changes: Partial<Pick<Archivist, 'rule' | 'form'>> & { readonly sharing?: object } = {}) {
   const table = Object.assign(new Table(), { keepers: [] });
   const make = (name: string): Archivist => Object.assign(new Archivist(name), { options: table.options }, changes);
   const [ann, bob, cat, dan] = [make('ann'), make('bob'), make('cat'), make('dan')];
@@ -64,6 +74,17 @@ describe('hops', () => {
     const incoming = concatMap((message) => Promise.resolve(message));
     const { table, ann, bob, cat } = await archivists({ rule, sharing: { hops: 1, durable: false, incoming } });
     await table.after(ann.app.poke('share', { text: 'of Ann' }));
+    await table.restart(bob);
+    await table.after(befriend(bob.node, cat.node));
+    expect([bob.texts, cat.texts]).toEqual([['of Ann'], []]);
+  });
+
+  test('under `durable: false`, a restart adds none to a message that an Observable has saved', async () => {
+    const form = (effect: Effect): Effects => of(effect);
+    const { table, ann, bob, cat } = await archivists({ rule, form, sharing: { hops: 1, durable: false } });
+    await table.after(ann.app.poke('share', { text: 'of Ann' }));
+    // Her answer would remind Bob of the hops.
+    await table.after(ann.app.close());
     await table.restart(bob);
     await table.after(befriend(bob.node, cat.node));
     expect([bob.texts, cat.texts]).toEqual([['of Ann'], []]);
