@@ -28,7 +28,7 @@ export function liveOf<Stream extends Observable<unknown>>(received$: Stream): S
 
 type MetaStore = Pick<Store, 'readMeta' | 'writeMeta'>;
 
-interface NodeParts {
+export interface NodeParts {
   readonly limits: UnreadLimits;
   readonly clock: Clock;
   readonly trust: Trust;
@@ -82,9 +82,7 @@ export class ReceivedBacklog {
 
   /** Counts a message in the write of its delivery, since a crash could come before the next write. */
   noteWriting(effects: readonly Effect[], change: 1 | -1): void {
-    for (const one of effects)
-      if (one.type === 'report' && one.report.type === 'received' && needsReader(one.report.rumor))
-        this.#writing += change;
+    this.#writing += change * countDeliveries(effects);
     this.#setAtRisk(this.#atRisk);
   }
 
@@ -158,6 +156,14 @@ export class ReceivedBacklog {
     const reason = `\`${mark}\` arrived while nothing read \`received$\`. Subscribe right after \`node.run\`.`;
     this.#report({ name: 'unheard', method: mark, reason, count, value });
   }
+}
+
+/** The number of messages among an event's effects that only `received$` may bring to the app. */
+export function countDeliveries(effects: readonly Effect[]): number {
+  let count = 0;
+  for (const one of effects)
+    if (one.type === 'report' && one.report.type === 'received' && needsReader(one.report.rumor)) count += 1;
+  return count;
 }
 
 /** The node stores an item, and has reported a message that it cannot read. */
