@@ -10,7 +10,7 @@ import { lazily } from '../base/util/lazy-import.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { isDamage, rootCause, storeError } from './database/abstract-level-operations.ts';
 import { openDatabase, type StoreLocation } from './database/open-database.ts';
-import { rescued, type Rescue } from './database/corruption-report.ts';
+import { rescued, wiped, type Rescue } from './database/corruption-report.ts';
 import { LevelStore } from './level-store.ts';
 import { readCompactionState } from './seen-log/compaction.ts';
 import type { Store } from './store.ts';
@@ -113,6 +113,7 @@ async function loadStore(
   }
   if (database.dropped !== undefined) repaired(database.dropped, 'perhaps some of the last commits');
   store.damaged = (cause) => options.damaged?.(awaitsRepair(cause));
+  store.wiped = () => options.damaged?.(wiped());
   return store;
 }
 

@@ -104,6 +104,7 @@ export async function friendOf(page: Tab) {
   };
   return {
     chat,
+    lines,
     has,
     leave: () => running.close(),
     comeBack: async () => void (running = await runChat()),

@@ -127,3 +127,15 @@ export function double(value: number): Uint8Array {
 export function readDouble(value: Uint8Array): number | undefined {
   return value.length === 8 ? new DataView(value.buffer, value.byteOffset, 8).getFloat64(0) : undefined;
 }
+
+/** A saved position of the journal, or 0. */
+export async function readPosition(db: Database, key: Uint8Array): Promise<number> {
+  const noted = await readChecked(db, key, 'a value of the node');
+  return (noted && readDouble(noted)) ?? 0;
+}
+
+/** Copies an operation's bytes, since views would keep the whole journal segment in RAM. */
+export function ownOperation(operation: Operation): Operation {
+  const key = operation.key.slice();
+  return operation.type === 'put' ? { type: 'put', key, value: operation.value.slice() } : { type: 'del', key };
+}

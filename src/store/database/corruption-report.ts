@@ -27,3 +27,15 @@ export function rescued(rescue: Rescue, cause?: unknown): HearsayError {
     cause,
   });
 }
+
+export const WIPED = "the site's data were cleared";
+
+export function isWiped(error: unknown): boolean {
+  return error instanceof HearsayError && (error.value as Partial<Rescue> | undefined)?.found === WIPED;
+}
+
+/** The report of a database that the browser has deleted while the node ran. */
+export function wiped(): HearsayError {
+  const lost = ['the data of closed apps and groups', 'waiting messages that were not in RAM', 'the seen-set'];
+  return rescued({ found: WIPED, outcome: 'repaired', lost, kept: undefined });
+}
