@@ -98,11 +98,14 @@ export async function friendOf(page: Tab) {
       withGossip(handlers(chat, { line: { send: 'send', receive: 'receive' } }), { events: { line: String } }),
     );
   let running = await runChat();
-  await page.run((link) => tab.use(async ({ pals }) => void (await pals.redeem(link))), await node.pals.invite());
+  const invite = await node.pals.invite();
+  await page.run((link) => tab.use(async ({ pals }) => void (await pals.redeem(link))), invite);
   const has = async (line: string): Promise<void> => {
     if (!lines.includes(line)) await next(running.received$, ({ data }) => data === line);
   };
   return {
+    node,
+    invite,
     chat,
     lines,
     has,

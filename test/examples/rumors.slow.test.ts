@@ -124,7 +124,10 @@ describe('errors', () => {
     const refused: readonly (readonly [string, string])[] = [
       ['/join garbage', 'This is not an invite. Invites start with `hearsay:invite?`.'],
       ['/join', 'This is not an invite. Invites start with `hearsay:invite?`.'],
-      [`/join ${own}`, 'This is your own invite. Send it to a friend, who can redeem it.'],
+      [
+        `/join ${own}`,
+        'This is your own invite. Send it to a friend, or try it with another `dir` or browser profile.',
+      ],
       [`/join ${unreachable}`, 'Is the other node running?'],
       ['/hops 16', 'Expected `hops` to be an integer from 0 to 15, got `16`'],
       ['x'.repeat(1_025), 'a rumor must have 1 to 1,024 characters'],
