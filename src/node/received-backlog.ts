@@ -121,10 +121,13 @@ export class ReceivedBacklog {
 
   /** Drops the backlog. The event of the oldest message's mark also counts those that did not fit. */
   end(): void {
-    const unread = this.#queue?.takeAll().filter((rumor) => needsReader(rumor) && !this.#dropIfBlocked(rumor)) ?? [];
+    const waiting = this.#queue?.takeAll().filter(needsReader) ?? [];
+    const unread = waiting.filter((rumor) => !this.#dropIfBlocked(rumor));
+    const uncertain = waiting.flatMap((rumor) => this.#dropIfBlocked(rumor) ?? []).length;
     const overflow = this.#queue?.takeLost() ?? 0;
     this.#queue = undefined;
     this.#setAtRisk(0);
+    if (uncertain > 0) this.#report(missedEvent('blocked', { count: uncertain }));
     for (const mark of new Set(unread.map((rumor) => rumor.mark))) {
       const rumors = unread.filter((rumor) => rumor.mark === mark);
       this.#reportUnheard(mark, rumors.length + (mark === unread[0]?.mark ? overflow : 0), rumors);

@@ -22,6 +22,12 @@ test('the subscriber gets only those of other friends, and an unsigned one is co
   expect([got, named(bot, 'missed')]).toMatchObject([['of Cat'], [{ count: 1 }]]);
 });
 
+test('a close without a subscriber counts the unsigned one, too', async () => {
+  const { table, bot, app } = await withBacklog();
+  await table.until(app.close());
+  expect(named(bot, 'missed')).toMatchObject([{ value: 'blocked', count: 1 }]);
+});
+
 test('`unheard` does not hand them to the app either', async () => {
   const { table, bot, app } = await withBacklog();
   await table.until(app.close());
