@@ -14,13 +14,14 @@ const SECTIONS = {
   'Nodes and friends': ['HearsayNode', 'PalsHandle', 'Friend', 'SeenHandle', 'SeenEntry', 'Logger'],
   'Running apps': ['GossipApp', 'App', 'GossipStatus', 'AgentEvent', 'Explanation', 'PeerExplanation'],
   'Handlers and agents': ['Sender', 'EventPort', 'ItemAudience', 'Agent', 'Bowl', 'Marks'],
+  Tabs: ['TabNode', 'TabApp', 'TabGossipApp'],
   Topics: ['Topic'],
   Errors: ['HearsayError'],
   'Items and replies (beta)': ['ItemsApp', 'Item', 'Reply'],
   'Stores and classes (beta)': ['ObjectApp', 'AppStatus', 'StateHistory', 'StateAccess', 'Migration'],
   'Devices and backups (beta)': ['Me'],
   'Groups (beta)': ['Group', 'Message', 'Person', 'GroupEvent'],
-  'Tabs and pages (beta)': ['TabNode', 'TabApp', 'TabGossipApp', 'SharedPage'],
+  'Shared pages (beta)': ['SharedPage'],
 };
 const NAMES = Object.values(SECTIONS).flat();
 const INTRO = `# API reference

@@ -55,6 +55,12 @@ const page = (script) => ({
   'index.html': html(script),
 });
 
+/** The room of the manual, as it stands there. run.js opens it in two profiles, with the package's relay. */
+const [ROOM_HTML] = blocksIn('docs/manual/4-pages.md', 'html');
+const [ROOM_SCRIPT] = blocksIn('docs/manual/4-pages.md', 'js');
+const ROOM = { 'index.html': ROOM_HTML, 'main.js': ROOM_SCRIPT };
+const NO_AWAIT = 'Write [no top-level `await`](../manual/4-pages.md#rules-for-a-page).';
+
 /** The guide's recipe, around a service whose edits show in what it receives. server-trial.js drives it. */
 const inGuide = (file) => blocksIn('docs/guides/servers.md', 'js').find((block) => block.startsWith(`// ${file}`));
 const SERVER = {
@@ -90,7 +96,7 @@ test('two friends talk', async () => expect(await talk('nodes')).toBe('hello'), 
 
 /**
  * `how` is for the docs. `run` are commands. The last one prints `hello` or `passed`. With `page`, the browser says
- * it, from that folder.
+ * it, from that folder. With `room`, one browser says it to another.
  */
 export const cases = ({ file, git, commit }) => ({
   npm: {
@@ -148,13 +154,8 @@ export const cases = ({ file, git, commit }) => ({
     install: ['yarn', 'add', `hearsay@file:${file}`],
     run: [['yarn', 'node', 'main.mjs']],
   },
-  Vite: {
-    how: 'Nothing to set up.',
-    packages: ['vite'],
-    files: page('/main.mjs'),
-    run: [['vite', 'build']],
-    page: 'dist',
-  },
+  'Vite 7': { how: NO_AWAIT, packages: ['vite@7', 'zod'], files: ROOM, run: [['vite', 'build']], room: 'dist' },
+  'Vite 8': { how: NO_AWAIT, packages: ['vite@8', 'zod'], files: ROOM, run: [['vite', 'build']], room: 'dist' },
   webpack: {
     how: 'Load the result with a plain `<script>`, not as a module.',
     packages: ['webpack', 'webpack-cli'],
@@ -164,11 +165,11 @@ export const cases = ({ file, git, commit }) => ({
     page: '.',
   },
   esbuild: {
-    how: 'Nothing to set up.',
-    packages: ['esbuild'],
-    files: page('/out.js'),
-    run: [['esbuild', 'main.mjs', '--bundle', '--format=esm', '--outfile=out.js']],
-    page: '.',
+    how: '`--bundle --format=esm --splitting`',
+    packages: ['esbuild', 'zod'],
+    files: { 'dist/index.html': ROOM_HTML, 'main.js': ROOM_SCRIPT },
+    run: [['esbuild', 'main.js', '--bundle', '--format=esm', '--splitting', '--outdir=dist']],
+    room: 'dist',
   },
   'Next.js': {
     how: 'Use [`share`](web-pages.md#a-store) or `tabNode` in a client component.',

@@ -1,8 +1,9 @@
 // Installs the package as users do, each time in an empty folder, and runs ten lines of app there. Prints the table of
 // docs/guides/installation.md:
-//   npm run installs [-- pnpm Vite]
+//   npm run installs [-- pnpm 'Vite 8']
 // Builds for browsers need chromium on the PATH.
 import { execFile, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -21,35 +22,61 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-installs-'));
 const run = promisify(execFile);
 
-/** Opens a built page in Chromium. @returns what it says */
-async function open(folder, profile) {
+/** Uses the room as a person does: the first profile types a line, and the second says what it shows. */
+const VISITOR = `<script type="module">
+  const [log, form] = document.body.children;
+  const isWriter = location.search === '?0';
+  if (isWriter) Object.assign(form[0], { value: 'hello' }).form.requestSubmit();
+  else setInterval(() => log.textContent && fetch('/said', { method: 'POST', body: log.textContent }), 100);
+</script>`;
+
+/** Opens the room in two profiles, with the installed relay at the port that the manual names. */
+async function openRoom(home, folder, profile) {
+  const bin = join(home, 'node_modules/hearsay/dist/cli/bin.js');
+  const relay = spawn(process.execPath, [bin, 'relay', '--host', '127.0.0.1', '--dir', 'relay'], { cwd: home });
+  const ended = once(relay, 'close');
+  try {
+    const isUp = await Promise.race([once(relay.stdout, 'data').then(() => true), ended.then(() => false)]);
+    return isUp ? await open(folder, profile, ['?0#room', '?1#room'], VISITOR) : 'the relay cannot use port 7700';
+  } finally {
+    relay.kill();
+    await ended;
+  }
+}
+
+/** Opens a built page in Chromium, in one profile for each suffix of its address. @returns what it says */
+async function open(folder, profile, suffixes = [''], addition = '') {
   let said;
   const saying = new Promise((resolve) => (said = resolve));
   const server = createServer(async (request, response) => {
     if (request.url === '/said') for await (const text of request.setEncoding('utf8')) said(text);
-    const path = join(folder, request.url.endsWith('/') ? `${request.url}index.html` : request.url);
-    const body = await readFile(path).catch(() => '');
-    response.writeHead(200, { 'content-type': TYPES[extname(path)] ?? 'text/plain' }).end(body);
+    const [url] = request.url.split('?');
+    const path = join(folder, url.endsWith('/') ? `${url}index.html` : url);
+    response.writeHead(200, { 'content-type': TYPES[extname(path)] ?? 'text/plain' });
+    response.write(await readFile(path).catch(() => ''));
+    response.end(url === '/' ? addition : '');
   }).listen(0, '127.0.0.1');
   await new Promise((resolve) => server.once('listening', resolve));
   const flags = ['--headless', '--disable-gpu', '--no-first-run', '--disable-background-networking'];
   if (process.getuid?.() === 0) flags.push('--no-sandbox');
   const url = `http://127.0.0.1:${server.address().port}/`;
-  const browser = spawn('chromium', [...flags, `--user-data-dir=${profile}`, url], { stdio: 'ignore' });
-  browser.on('error', (error) => said(String(error)));
+  const browsers = suffixes.map((suffix, at) =>
+    spawn('chromium', [...flags, `--user-data-dir=${profile}-${at}`, url + suffix], { stdio: 'ignore' }),
+  );
+  for (const browser of browsers) browser.on('error', (error) => said(String(error)));
   const timer = setTimeout(() => said('the page says nothing'), PAGE_TIMEOUT_MS);
   try {
     return await saying;
   } finally {
     clearTimeout(timer);
-    browser.kill();
+    for (const browser of browsers) browser.kill();
     server.close();
     server.closeAllConnections();
   }
 }
 
 /** @returns what went wrong; '' if nothing did */
-async function attempt(name, { tool, packages = [], files, install, run: commands, page }) {
+async function attempt(name, { tool, packages = [], files, install, run: commands, page, room }) {
   const [home, tools] = [join(dir, name, 'app'), join(dir, name, 'tools')];
   for (const [path, text] of Object.entries({ 'package.json': '{ "private": true }', ...files })) {
     mkdirSync(dirname(join(home, path)), { recursive: true });
@@ -68,6 +95,7 @@ async function attempt(name, { tool, packages = [], files, install, run: command
       output = stdout + stderr;
     }
     if (page !== undefined) output = await open(join(home, page), join(dir, name, 'profile'));
+    if (room !== undefined) output = await openRoom(home, join(home, room), join(dir, name, 'profile'));
     return /hello|passed/.test(output) ? '' : output;
   } catch (error) {
     return `${error.message}\n${error.stdout ?? ''}`;

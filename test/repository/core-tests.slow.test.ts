@@ -19,6 +19,6 @@ test("`npm run test:core` has the core's tests of all tiers, and `PART=rest` has
   expect(core).toEqual(
     expect.arrayContaining(['test/node/trust.test.ts', 'test/node/kill.slow.test.ts', 'test/wire/versions.test.ts']),
   );
-  expect(core.filter((path) => /\/(browser|groups|items|outbox|tabs)\//.test(path))).toEqual([]);
+  expect(core.filter((path) => /\/(browser|groups|items|outbox)\//.test(path))).toEqual([]);
   expect([...core, ...rest].sort()).toEqual(filesOf('test:all').sort());
 });

@@ -136,8 +136,12 @@ describe('links', () => {
     "%s lists the core's chapters in their order, and then the others",
     (path) => {
       const chapters = pages.filter((page) => page.path.startsWith('docs/manual/'));
+      // The chapter on pages has no number yet, and follows the third.
+      const placeOf = (chapter: string): string => chapter.replace('4-pages', '3z');
       const pathsOf = (isBeta: boolean): string[] =>
-        chapters.flatMap((page) => (opensAsBeta(page) === isBeta ? page.path : [])).sort();
+        chapters
+          .flatMap((page) => (opensAsBeta(page) === isBeta ? page.path : []))
+          .sort((one, other) => (placeOf(one) < placeOf(other) ? -1 : 1));
       const linked = links.filter(({ from }) => from === path).map(({ to }) => to);
       const [, later = ''] = linked.join().split(pathsOf(false).join());
       expect(pathsOf(true)).not.toEqual([]);

@@ -12,7 +12,6 @@ import type { PushBrowser, TabNotifications } from './notifications/notification
 
 /**
  * One node for all tabs of a browser profile. It runs in the tab that acted last, and the others mirror its apps.
- * @beta
  */
 export interface TabNode {
   /**
@@ -23,7 +22,7 @@ export interface TabNode {
   run<A extends Agent>(name: string, agent: A, options?: TabRunOptions): TabAppOf<A>;
   /** `node.pals.people$`, wherever the node runs. It first emits once the node has opened, and never completes. */
   readonly people$: Observable<readonly Friend[]>;
-  /** Web Push for this browser profile. */
+  /** Web Push for this browser profile. @beta */
   readonly notifications: TabNotifications;
   /**
    * Moves the node to this tab, starts the tab's apps, and resolves with the result of `work`. Do not keep the node: it
@@ -36,13 +35,13 @@ export interface TabNode {
   use<T>(work: (node: HearsayNode) => T | PromiseLike<T>): Promise<T>;
 }
 
-/** The options of {@link TabNode.run}. @beta */
+/** The options of {@link TabNode.run}. */
 export interface TabRunOptions {
-  /** The name of the group in which the app runs, as for `node.group`. `undefined` is refused. */
+  /** The name of the group in which the app runs, as for `node.group`. `undefined` is refused. @beta */
   readonly in?: string;
 }
 
-/** The status of an app in one tab. @beta */
+/** The status of an app in one tab. */
 export interface TabStatus extends AppStatus {
   /**
    * Set if a start or a write has failed again, or the next attempt hangs. Ask the user to reload: the page's changes
@@ -55,7 +54,7 @@ export interface TabStatus extends AppStatus {
   readonly isStorageBlocked?: true;
 }
 
-/** An app in one tab, wherever the node runs. @beta */
+/** An app in one tab, wherever the node runs. */
 export interface TabApp extends StatusSource<TabStatus> {
   /**
    * Resolves once the app shows its stored data. Rejects as `use` and `node.run` do, once a second try has failed. It
@@ -86,7 +85,6 @@ type Mirrored = keyof ItemsApp | 'publish' | 'poke' | 'configure' | 'config$' | 
  * `received$` and `ended$` get each message in one tab: the one with the node. Each call moves the node to this tab.
  * It has the members of {@link ItemsApp}, and `publish`, `poke`, `configure`, `config$` and `received$` of
  * {@link GossipApp}.
- * @beta
  */
 export type TabGossipApp<Running extends Record<Mirrored, unknown> = GossipApp> = Pick<Running, Mirrored> &
   Omit<TabApp, 'saved'> & {

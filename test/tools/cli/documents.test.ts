@@ -99,13 +99,13 @@ describe('the documents', () => {
     expect(named.filter((option) => !known.has(option))).toEqual([]);
   });
 
-  test('docs/reference/cli.md has a section for each command, with exactly its subcommands and options', () => {
+  test('the reference has a section for each command, with exactly its subcommands and options', () => {
     const commands = [...options.keys()].filter((path) => /^\w+$/.test(path) && path !== 'help');
     const long = (names: readonly string[]): string[] =>
       [...new Set(names)].filter((name) => name.startsWith('--') && name !== '--help').sort();
     expect(commands.length).toBeGreaterThan(10);
     for (const command of commands) {
-      const section = sectionIn('docs/reference/cli.md', `\`hearsay ${command}\``);
+      const section = sectionIn(`docs/reference/${command === 'relay' ? 'relay' : 'cli'}.md`, `\`hearsay ${command}\``);
       const below = [...options.keys()].filter((path) => path.startsWith(`${command} `) && !path.endsWith(' help'));
       const real = [command, ...below].flatMap((path) => [...options.get(path)!]);
       const missing = below.filter((path) => !section.includes(`\`hearsay ${path}`));
