@@ -151,6 +151,14 @@ export class JournalEntries {
     this.cursor('', column, -number);
   }
 
+  /**
+   * Appends that the column's rumors up to `last`, which is at least 1, came from a peer without a backlog. Releases up
+   * to 0.11 read any negative cursor as the end of that peer's backlog.
+   */
+  sender(peer: string, column: number, last: number): void {
+    this.cursor(peer, column, -1 - last);
+  }
+
   #head(
     kind: number,
     hops: number,
@@ -249,6 +257,7 @@ export interface EntryReader {
   extended(record: Uint8Array, reach: number): void;
   /** The rumors with these numbers, which earlier entries have, are for these people. */
   readers(readers: readonly string[], numbers: readonly number[]): void;
+  /** A number below -1 comes from {@link JournalEntries.sender}. */
   cursor(peer: string, column: number, number: number): void;
   /** The rumors up to this number are not from the peer who has the column now. */
   reassigned(column: number, number: number): void;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { concatMap } from 'rxjs';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
-import { circleOf, lines, printed, type Circle, type Program } from './circle.ts';
+import { circleOf, lines, printed, type Circle, type Program, type Scene } from './circle.ts';
 
 const marks = { sworn: { schema: String, signed: true } };
 
@@ -35,5 +35,54 @@ describe.each<[string, (circle: () => Circle) => Program]>([
     await circle.pass(40_000);
     expect(cat.heard).toEqual(['first', ...lines(3, 'Ann signed')]);
     expect([cat.counted('missed'), cat.told('missed')[0], printed]).toEqual([3, expect.stringMatching(/^blocked/), []]);
+  });
+});
+
+describe("a block covers Bob's unsigned lines that wait behind a slow handler", () => {
+  async function waitingAtCat(program: Program = {}): Promise<Scene> {
+    const handle = (text: string) => (text === 'first' ? scene.circle.nap(20_000) : undefined);
+    const scene: Scene = await circleOf('bob-cat ann-cat', { cat: { handle, ...program } });
+    await scene.bob.say(['first', ...lines(4)]);
+    await scene.circle.pass(1_000);
+    await scene.ann.say('last');
+    await scene.circle.pass(1_000);
+    return scene;
+  }
+
+  async function expectDropped({ circle, cat }: Scene): Promise<void> {
+    await circle.pass(40_000);
+    expect(cat.heard.filter((text) => text !== 'first')).toEqual(['last']);
+    expect(cat.counted('missed')).toBeGreaterThanOrEqual(4);
+  }
+
+  test.each(['close', 'kill'] as const)('after a %s', async (end) => {
+    const scene = await waitingAtCat();
+    const { circle, bob, cat } = scene;
+    await circle.until(cat.node.pals.block(bob.id));
+    await circle.pass(1_000);
+    await cat[end]();
+    await cat.start();
+    await expectDropped(scene);
+  });
+
+  test('if Cat has dropped him before', async () => {
+    const scene = await waitingAtCat();
+    const { circle, bob, cat } = scene;
+    await circle.until(cat.node.pals.part(bob.id));
+    await circle.pass(5_000);
+    await circle.until(cat.node.pals.block(bob.id));
+    await expectDropped(scene);
+  });
+
+  test('if `tell` has left him out, and Cat blocks him after two restarts', async () => {
+    const scene = await waitingAtCat({ tell: { label: 'nobody' } });
+    const { circle, bob, cat } = scene;
+    await bob.close();
+    for (let restarts = 0; restarts < 2; restarts += 1) {
+      await cat.kill();
+      await cat.start();
+    }
+    await circle.until(cat.node.pals.block(bob.id));
+    await expectDropped(scene);
   });
 });
