@@ -35,8 +35,12 @@ export interface Traits {
   readonly isHandlerless: boolean;
   /** Sees each poke of the app's handle during the call, before it waits in the queue. Never throws. */
   readonly noteCall: (command: MarkedData) => void;
-  /** Ends a run's operators. @returns the reports of the messages that the close leaves undelivered or unsent */
-  readonly giveUp: (run: object) => readonly Effect[];
+  /**
+   * Ends a run's operators.
+   * @param dropped the commands that the agent has queued for itself, and will not get
+   * @returns the reports of the messages that the close leaves undelivered or unsent
+   */
+  readonly giveUp: (run: object, dropped: readonly MarkedData[]) => readonly Effect[];
   /** Whether a poke may change who reads the apps' messages. Their earlier calls are then handled first. */
   readonly changesReaders: (command: MarkedData) => boolean;
 }

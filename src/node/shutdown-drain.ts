@@ -1,6 +1,6 @@
 /**
  * The waits for queued events and acknowledgements when a node closes or leaves a topic. Each lasts
- * `limits.closeTimeoutMs` at most.
+ * `limits.closeTimeoutMs` at most. Unless the user has set that, a wait for the apps goes on while their queues shrink.
  */
 import type { Clock } from '../base/clock.ts';
 import type { Host } from '../runtime/host/host.ts';
@@ -18,6 +18,7 @@ export class ShutdownDrain {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #nudge: (peer: PeerId) => void;
+  #overtimeMs = 0;
 
   /**
    * @param timeoutMs the bound on each wait
@@ -34,6 +35,31 @@ export class ShutdownDrain {
   atMost(wait: Wait, extraMs = 0): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#clock.after(this.#timeoutMs + extraMs, resolve);
+      wait(() => {
+        cancel();
+        resolve();
+      });
+    });
+  }
+
+  /** Lets the calls of {@link whileShrinking} outlast the timeout by this much in all. */
+  grantOvertime(ms: number): void {
+    this.#overtimeMs = ms;
+  }
+
+  /** Like {@link atMost}, but waits again each time that the agents' queues have shrunk, and are not empty. */
+  whileShrinking(wait: Wait, extraMs = 0): Promise<void> {
+    return new Promise((resolve) => {
+      let before = this.#host.queued;
+      const check = (): void => {
+        const left = this.#host.queued;
+        const delayMs = Math.min(this.#timeoutMs, this.#overtimeMs);
+        if (left === 0 || left >= before || delayMs === 0) return resolve();
+        before = left;
+        this.#overtimeMs -= delayMs;
+        cancel = this.#clock.after(delayMs, check);
+      };
+      let cancel = this.#clock.after(this.#timeoutMs + extraMs, check);
       wait(() => {
         cancel();
         resolve();
@@ -122,7 +148,7 @@ export class ShutdownDrain {
       };
       return gossiping.map((name) => [name, this.#host.rumors(name)!.flush(this.#nudge, oneDone)]);
     };
-    await this.atMost((done) => settle(() => (ends ??= begin(done))));
+    await this.whileShrinking((done) => settle(() => (ends ??= begin(done))));
     ends ??= begin(() => undefined);
     return new Map(ends.map(([name, end]) => [name, end()]));
   }

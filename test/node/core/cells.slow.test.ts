@@ -1,6 +1,6 @@
 /** Each cell of the two tables under "What happens to a message" in docs/concepts/guarantees.md has a story here. */
 import { readFileSync } from 'node:fs';
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { concatMap, filter, firstValueFrom, map, take } from 'rxjs';
 import * as z from 'zod';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
@@ -340,6 +340,23 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     expect(await settled(scene)).toEqual([['hello'], ['hello']]);
   },
 
+  async 'The disk fails to read a waiting message'() {
+    const scene = await inLine();
+    const { circle, ann, bob } = scene;
+    await bob.close();
+    // With this many, the stop writes a checkpoint, and the next run reads each message only when it needs it.
+    await ann.say(lines(600));
+    await ann.close();
+    await ann.start();
+    const unreadable = { all: () => Promise.reject(new Error('EIO')) };
+    const reads = jest.spyOn(ann.disk, 'iterator').mockReturnValue(unreadable as never);
+    await bob.start();
+    await circle.pass(20_000);
+    expect(bob.heard).toEqual([]);
+    reads.mockRestore();
+    expect(await settled(scene)).toEqual([lines(600), lines(600)]);
+  },
+
   async 'The write that follows the handler fails'() {
     const scene: Scene = await inLine({ handle: () => void (scene.bob.disk.isFull = scene.bob.heard.length === 0) });
     await scene.ann.say('hello');
@@ -412,6 +429,27 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
       await circle.pass(2_000);
       expect([bob.heard, bob.counted('unheard'), bob.counted('lagged')]).toEqual([lines(3).slice(1), 1, 1]);
     }
+  },
+
+  async "The reader's `handlers` have no receiving method for the event"() {
+    const scene = await inLine({ listens: false });
+    await scene.ann.say('hello');
+    expect([await settled(scene), scene.bob.told('unheard')]).toEqual([[[], ['hello']], ['1']]);
+  },
+
+  async 'The node starts with another `network` or `password`'() {
+    const { circle, ann, bob } = await circleOf('ann-bob', { all: OPEN });
+    await bob.close();
+    await ann.say('hello');
+    await ann.close();
+    await ann.start({ network: 'other' });
+    const dan = await circle.add('dan', { ...OPEN, network: 'other' }, ann);
+    await ann.say('welcome');
+    await circle.pass(20_000);
+    expect(dan.heard).toEqual(['welcome']);
+    await bob.start({ network: 'other' });
+    await circle.pass(40_000);
+    expect(bob.heard).toEqual(expect.arrayContaining(['hello', 'welcome']));
   },
 
   async 'The same data are published again, without `repeat`'() {

@@ -66,6 +66,7 @@ export interface Program {
   /** An agent's further handlers. */
   readonly agent?: Agent;
   readonly listens?: boolean;
+  readonly network?: string;
   readonly limits?: NonNullable<TestOptions['limits']>;
   readonly [option: string]: unknown;
 }
@@ -116,7 +117,8 @@ export class Person {
     const note = (event: AgentEvent | NodeEvent): unknown =>
       process.isKilled || this.events.push('type' in event ? ({ ...event, name: event.type } as AgentEvent) : event);
     const bootstrap = this.contacts.map((one) => one.#remains.listen);
-    const options = { bootstrap, limits: this.program.limits ?? {}, [PROBLEMS]: {} };
+    const { limits = {}, network } = this.program;
+    const options = { bootstrap, limits, ...(network && { network }), [PROBLEMS]: {} };
     const start = async (): Promise<void> => {
       this.node = await this.#circle.node(process.host, { ...this.#remains, store: this.disk }, options);
       this.node.events$.subscribe(note);
@@ -130,6 +132,7 @@ export class Person {
   #wrap(): Agent {
     const { form, marks: changed, handle, agent, listens, ...config } = this.program;
     delete config.limits;
+    delete config.network;
     const process = this.#process;
     const rules = Object.entries({ line: { schema: String }, ...changed }).filter(([, rule]) => rule !== undefined);
     const events = Object.fromEntries(rules);
@@ -141,7 +144,10 @@ export class Person {
     };
     if (form === 'handlers') {
       const chat = { got, send: (text: string): void => void text };
-      const methods = rules.map(([mark]) => [mark, { receive: 'got', ...(mark === 'line' && { send: 'send' }) }]);
+      const methods = rules.map(([mark]) => [
+        mark,
+        { ...(listens !== false && { receive: 'got' }), ...(mark === 'line' && { send: 'send' }) },
+      ]);
       this.send = (text) => chat.send(text);
       return wrap(handlers(chat, Object.fromEntries(methods) as never), { events, ...config });
     }

@@ -11,6 +11,11 @@ export function notRunning(name: string): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', { field: name, message });
 }
 
+/** Whether a failed write or read has undone an event. */
+export function isUndone(error: Error | undefined): boolean {
+  return (error as HearsayError | undefined)?.code === 'HEARSAY_STORE_FAILED';
+}
+
 export function overloaded(field: string, message: string, value: number): HearsayError {
   return new HearsayError('HEARSAY_OVERLOADED', { field, message, value });
 }

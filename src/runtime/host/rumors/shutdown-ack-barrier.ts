@@ -40,3 +40,8 @@ export class ShutdownAckBarrier {
     return waiting.length === 0;
   }
 }
+
+/** Merges the counts of unacknowledged rumors from several sources, which may overlap. */
+export function highestCounts(counts: readonly (readonly [PeerId, number])[]): ReadonlyMap<PeerId, number> {
+  return new Map(counts.toSorted(([, one], [, other]) => one - other));
+}

@@ -66,6 +66,10 @@ export class Subscriber {
     return this.#state === 'ended';
   }
 
+  get isRemote(): boolean {
+    return this.sink.rumors !== undefined;
+  }
+
   /** Sends a fact, or queues it while the link is full. Facts are dropped unless the subscription is open. */
   give(fact: OutgoingFact): void {
     if (
@@ -159,6 +163,12 @@ export class Subscriptions {
       set.delete(subscriber);
       if (set.size === 0 && this.#byPath.get(path) === set) this.#byPath.delete(path);
     });
+  }
+
+  /** Whether a peer subscribes to one of these paths, or has asked to. */
+  hasRemote(paths: readonly string[]): boolean {
+    for (const path of paths) for (const { isRemote } of this.#byPath.get(path) ?? []) if (isRemote) return true;
+    return false;
   }
 
   /** Sends a fact to the subscribers of these paths. */

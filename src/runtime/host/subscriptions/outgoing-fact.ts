@@ -37,6 +37,12 @@ export class OutgoingFact {
     return this.#payload;
   }
 
+  /** Fixes the bytes now. */
+  encoded(): this {
+    void this.payload;
+    return this;
+  }
+
   /** The error from encoding {@link payload}, if any: `HEARSAY_BAD_DATA` or `HEARSAY_TOO_LARGE`. */
   get fault(): Error | undefined {
     return this.#fault;

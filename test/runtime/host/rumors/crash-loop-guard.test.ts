@@ -20,15 +20,15 @@ async function runOnce(
   const store = await openStore({ level }, nodeLimits(), Date.now);
   const replay = new CrashLoopGuard('a', store);
   for (const key of keys) {
-    const run = replay.run(
+    const run = replay.run({
       key,
-      (done) => {
+      handOver: (done) => {
         log.push(key);
         if (isStopped) replay.stop();
         if (key !== deadly || isStopped) done();
       },
-      (deaths) => log.push(['set aside', key, deaths]),
-    );
+      setAside: (deaths, done) => (log.push(['set aside', key, deaths]), done()),
+    });
     if (key === deadly && !isLast) {
       while (log.length === 0) await new Promise(setImmediate);
       break;
