@@ -16,15 +16,18 @@ export const ON_MESSAGE: unique symbol = Symbol('onMessage');
 export const ON_COMMAND: unique symbol = Symbol('onCommand');
 export const ON_GIVE_UP: unique symbol = Symbol('onGiveUp');
 
+/** Sees each output of `incoming` for one rumor, just before the agent does. */
+export type NoteOutput = (output: MarkedData, bowl: Bowl) => void;
+
 export interface InnerAgent extends Agent {
   /** Gives the effects of `app.publish`, in place of the message itself. */
   readonly [ON_PUBLISH]?: (message: Effect, bowl: Bowl) => readonly Effect[];
   /** Sees each command for items that comes from the app's handle. */
   readonly [ON_COMMAND]?: (command: unknown, bowl: Bowl) => void;
   /** See `Traits.giveUp`. */
-  [ON_GIVE_UP]?(run: object): readonly Effect[];
+  [ON_GIVE_UP]?(run: object, dropped: readonly MarkedData[]): readonly Effect[];
   /** Takes a rumor in place of `onAgent`, and reports to `received$` what the agent gets of it. */
-  readonly [ON_MESSAGE]?: (fact: Fact, hops: number, bowl: Bowl) => Effects;
+  readonly [ON_MESSAGE]?: (fact: Fact, hops: number, bowl: Bowl, noteOutput?: NoteOutput) => Effects;
 }
 
 /** The host has not loaded an agent's code, since a wrapper has dropped the field that asks for it. */

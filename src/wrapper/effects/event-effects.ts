@@ -1,5 +1,5 @@
 /** The effects that tell an app's `events$` what went wrong. */
-import type { AgentEvent, Effect } from '../../base/agent.ts';
+import { forget, type AgentEvent, type Effect } from '../../base/agent.ts';
 
 export function eventEffect(event: AgentEvent): Effect {
   return { type: 'report', report: { type: 'event', event } };
@@ -19,4 +19,9 @@ export function errorOf(thrown: unknown): Error {
   return thrown instanceof Error
     ? thrown
     : new Error('The object threw something else than an Error.', { cause: thrown });
+}
+
+/** Deletes saved messages that can no longer be read, and counts them in the event `name`. */
+export function dropUnreadable(name: string, keys: readonly string[]): readonly Effect[] {
+  return keys.length === 0 ? [] : [...keys.map((key) => forget(key)), eventEffect({ name, count: keys.length })];
 }
