@@ -2,7 +2,7 @@
 import { Subject } from 'rxjs';
 import { nextTurn } from '#platform';
 import type { AgentEvent } from '../../base/agent.ts';
-import { appClosed } from '../replicas/layer/session.ts';
+import { appClosed } from '../../base/errors.ts';
 import { AppEvents } from '../../node/app-events.ts';
 import type { App } from '../../node/running-app.ts';
 import { StatusStream } from '../../node/status/status-stream.ts';

@@ -5,13 +5,13 @@
  */
 import { firstValueFrom, merge, mergeMap, Subject, throwError } from 'rxjs';
 import { systemClock } from '../../base/clock.ts';
-import { HearsayError } from '../../base/errors.ts';
+import { appClosed, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { DEFAULT_LIMITS } from '../../base/limits.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { LayeredObject, LogStep } from '../replicas/layer/layered-object.ts';
-import type { Unsaved } from '../replicas/layer/replica.ts';
-import { appClosed, storeNotLoaded, type Session, type SessionPort } from '../replicas/layer/session.ts';
+import type { Unsaved } from '../../base/unsaved.ts';
+import { storeNotLoaded, type Session, type SessionPort } from '../replicas/layer/session.ts';
 import type { StateHistory } from '../replicas/layer/state-history.ts';
 import { errorOf } from '../../wrapper/effects/event-effects.ts';
 import { owners } from '../replicas/object/object-owners.ts';
@@ -30,6 +30,13 @@ import {
 } from './roving-app.ts';
 import { isPassing, startError } from './setback.ts';
 import type { LockState, Stash, TabApp, TabStatus } from './tab-types.ts';
+
+interface LogNews extends AppNews {
+  /** The used share of the app's log, which paces typing. */
+  readonly fill?: number;
+  /** `after`: the history that the steps continue. `format` differs if the tabs read the log differently. */
+  readonly log?: { readonly format: string; readonly after: string; readonly steps: readonly LogStep[] };
+}
 
 export class MirroredApp implements RovingApp {
   readonly key: string;
@@ -145,7 +152,7 @@ export class MirroredApp implements RovingApp {
     this.#life.isStopExpected = true;
   }
 
-  follow({ fill, key, status, log }: AppNews): void {
+  follow({ fill, key, status, log }: LogNews): void {
     const session = this.#session;
     if (key !== this.key || session?.isAttached !== true) return;
     this.#told = status ?? this.#told;

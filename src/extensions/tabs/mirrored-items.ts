@@ -5,6 +5,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { isPlain } from '../../marks/payload-cbor-encoder.ts';
 import type { ItemsApp } from '../../node/running-app.ts';
+import type { ItemsMirror } from './roving-app.ts';
 
 interface Entry {
   readonly address: string;
@@ -25,7 +26,7 @@ export interface ItemNews {
 const REPLIES = '';
 const NONE: List = Object.freeze([]);
 
-export class MirroredItems {
+export class MirroredItems implements ItemsMirror {
   readonly #marks: readonly Mark[];
   readonly #lists = new Map<string, List>();
   readonly #changed = new Subject<void>();
@@ -49,7 +50,6 @@ export class MirroredItems {
     return this.#list(REPLIES);
   }
 
-  /** @returns a function that gives the changes of a running app since its last call, if there are any */
   readerOf(app: ItemsApp): () => ItemNews | undefined {
     const names = this.#marks.length === 0 ? [] : [REPLIES, ...this.#marks];
     const start = crypto.getRandomValues(new Uint32Array(2)).join();
@@ -69,7 +69,6 @@ export class MirroredItems {
     };
   }
 
-  /** @returns `false` if this tab has missed earlier news */
   follow({ after, stamp, lists }: ItemNews): boolean {
     if (after !== undefined && after !== this.#stamp) return false;
     this.#stamp = stamp;

@@ -1,12 +1,12 @@
 /** The contract between the node that moves from tab to tab, and the apps of one tab. */
-import type { Agent } from '../../base/agent.ts';
+import type { Observable } from 'rxjs';
+import type { Agent, Mark } from '../../base/agent.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
-import type { LogStep } from '../replicas/layer/layered-object.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { NodeOptions } from '../../node/options.ts';
+import type { ItemsApp } from '../../node/running-app.ts';
 import type { AppStatus } from '../../node/status/status-stream.ts';
-import type { ItemNews } from './mirrored-items.ts';
 import type { LockState, Stash, TabNode } from './tab-types.ts';
 import type { ProblemsOption } from '../../node/problems/problems-option.ts';
 
@@ -17,12 +17,22 @@ const GRACE_MS = 10_000;
 export interface AppNews {
   readonly key: string;
   readonly status?: AppStatus;
-  /** The used share of the app's log, which paces typing. */
-  readonly fill?: number;
-  /** `after`: the history that the steps continue. `format` differs if the tabs read the log differently. */
-  readonly log?: { readonly format: string; readonly after: string; readonly steps: readonly LogStep[] };
   readonly config?: GossipConfig;
-  readonly items?: ItemNews;
+  /** From {@link ItemsMirror.readerOf}. */
+  readonly items?: object;
+}
+
+/** One tab's copy of an app's items and replies. */
+export interface ItemsMirror {
+  readonly replies$: Observable<unknown>;
+  items(mark: Mark): unknown;
+  items$(mark: Mark): Observable<unknown>;
+  replies(): unknown;
+  /** @returns a function that gives the changes of a running app since its last call, if there are any */
+  readerOf(app: ItemsApp): () => object | undefined;
+  /** @returns `false` if this tab has missed earlier news */
+  follow(news: object): boolean;
+  end(): void;
 }
 
 export interface Holder extends Pick<TabNode, 'use'> {
@@ -34,7 +44,8 @@ export interface Holder extends Pick<TabNode, 'use'> {
   readonly isHolding: boolean;
   /** Brings the node to this tab, which then calls `sync`. */
   need(): void;
-  post(news: AppNews): void;
+  /** An app may add fields of its own. */
+  post<News extends AppNews>(news: News): void;
 }
 
 /** The checked arguments of `run`. */

@@ -6,23 +6,20 @@ import { defer, distinctUntilChanged, ReplaySubject, type Observable } from 'rxj
 import { joinTabs } from '#tabs';
 import type { Agent } from '../../base/agent.ts';
 import { expectFunction, expectText } from '../../base/argument-checks.ts';
-import { systemClock } from '../../base/clock.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { announceIfVisible } from '../../base/platform/page-visibility.ts';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { traitsOf } from '../../base/traits.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
-import type { LayeredWrappedObject } from '../replicas/layer/layered-object.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { Node } from '../../node/node.ts';
 import type { NodeOptions } from '../../node/options.ts';
 import { checkRun } from '../../node/run-agent-options.ts';
+import { notificationsOf, replicatedAppOf, type Notifications } from './extensions-wiring.ts';
 import { InterruptedWait, isInterruptedWait, refusalOf, UsedLinks, type Refusal } from './interrupted-wait.ts';
 import { MirroredAgent } from './mirrored-agent.ts';
-import { MirroredApp } from './mirrored-app.ts';
-import { PageNotifications } from './notifications/page-notifications.ts';
 import { withinGrace, type AppNews, type Holder, type RovingApp } from './roving-app.ts';
 import { startError } from './setback.ts';
 import type { LockState, Stash, TabNode, TabRunOptions, Tabs } from './tab-types.ts';
@@ -54,7 +51,7 @@ export class RovingNode implements Holder {
   options!: NodeOptions;
   readonly facade: TabNode;
   readonly problems: ProblemsOption = {};
-  readonly #notifications: PageNotifications;
+  readonly #notifications: Notifications;
   readonly #tabs: Tabs<Message> | undefined;
   /** In the order of `run`. An app stays until it has closed. */
   readonly #apps = new Set<RovingApp>();
@@ -83,11 +80,7 @@ export class RovingNode implements Holder {
       thawed: () => ((this.#isFrozen = false), this.#needIfDue()),
       hiding: () => (this.#apps.forEach((app) => app.protect()), this.#releaseIfDone()),
     });
-    this.#notifications = new PageNotifications(this.#tabs?.push, {
-      clock: systemClock,
-      hasOutbox: () => this.options.outbox === true,
-      need: () => this.need(),
-    });
+    this.#notifications = notificationsOf(this.#tabs?.push, this);
     this.facade = Object.freeze({
       run: this.#run.bind(this) as TabNode['run'],
       use: this.#useInOrder.bind(this),
@@ -321,15 +314,14 @@ export class RovingNode implements Holder {
 function appOf(name: string, agent: Agent, options: TabRunOptions | undefined, holder: Holder): RovingApp {
   expectText('name', name);
   checkRun(agent, options);
-  const { wrapped } = traitsOf(agent);
-  const layered = (wrapped as LayeredWrappedObject | undefined)?.layered;
-  const isAgent = wrapped === undefined && agent.onRumor !== undefined;
-  const rule = 'to come from `withGossip` with `events`, `marks`, `state` or `inPlace`, for `tabNode`';
-  expect(layered !== undefined || isAgent, 'agent', rule, 'another form');
   const group = options?.in;
   if (options !== undefined && 'in' in options) expectText('in', group);
   const spec = { key: JSON.stringify([name, group]), name, agent, group };
-  return layered === undefined ? new MirroredAgent(spec, holder) : new MirroredApp(spec, layered, holder);
+  const isAgent = traitsOf(agent).wrapped === undefined && agent.onRumor !== undefined;
+  const app = isAgent ? new MirroredAgent(spec, holder) : replicatedAppOf(spec, holder);
+  const rule = 'to come from `withGossip` with `events`, `marks`, `state` or `inPlace`, for `tabNode`';
+  expect(app !== undefined, 'agent', rule, 'another form');
+  return app;
 }
 
 function notInPage(): HearsayError {

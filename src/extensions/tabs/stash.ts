@@ -2,9 +2,9 @@
  * Keeps a page's unsaved changes in `localStorage`, the only storage that a closing page can still write. Nothing
  * tells a frozen page from one that was killed. So the tab with the node takes every entry, and leaves a receipt.
  */
+import { primitives } from '../../base/crypto/index.ts';
 import { HearsayError } from '../../base/errors.ts';
-import type { Inherited, Unsaved } from '../replicas/layer/replica.ts';
-import { hash } from '../replicas/layer/values.ts';
+import type { Inherited, Unsaved } from '../../base/unsaved.ts';
 import type { Stash, Stashed } from './tab-types.ts';
 
 declare const localStorage: {
@@ -109,6 +109,10 @@ function squeeze(entry: Entry, old: Entry | undefined): Entry | undefined {
   if (old === undefined) return gap;
   const incomplete: Stashed = { ...(JSON.parse(old.text) as Unsaved), gap: 1 };
   return write(entry) ?? write({ ...old, text: JSON.stringify(incomplete) }) ?? write(old) ?? gap;
+}
+
+function hash(text: string): string {
+  return primitives().sha256OfText(text);
 }
 
 function noRoom(): HearsayError {

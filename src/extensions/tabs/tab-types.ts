@@ -2,7 +2,7 @@
 import type { Observable } from 'rxjs';
 import type { Agent, AgentEvent } from '../../base/agent.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
-import type { Inherited, Unsaved } from '../replicas/layer/replica.ts';
+import type { Inherited, Unsaved } from '../../base/unsaved.ts';
 import type { StateHistory } from '../replicas/layer/state-history.ts';
 import type { GossipStore } from '../../wrapper/with-gossip.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';

@@ -6,7 +6,7 @@ import { GOSSIP_ITEMS_MARK, itemEffect } from '../../../src/marks/item-commands.
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../../src/marks/reserved-paths.ts';
 import { ActionQueue, type ActionPort } from '../../../src/extensions/tabs/action-queue.ts';
 import { MAX_RECEIPTS, Once, withReceipts } from '../../../src/extensions/tabs/action-receipts.ts';
-import type { Unsaved } from '../../../src/extensions/replicas/layer/replica.ts';
+import type { Unsaved } from '../../../src/base/unsaved.ts';
 import { TestNetwork } from '../../support/nodes.ts';
 
 const NOBODY = { resolve: () => undefined, reject: () => undefined };

@@ -1,6 +1,6 @@
 /** Hands own changes to the call log in order, a window at a time, so that no burst overflows the agent's queue. */
 import { HearsayError } from '../../../base/errors.ts';
-import type { LogCall } from './replica.ts';
+import type { LogCall } from '../../../base/unsaved.ts';
 
 export const MAX_UNSAVED_CALLS = 100_000;
 const WINDOW = 128;

@@ -3,7 +3,8 @@
  * did not run. Sans-I/O.
  */
 import { idOf } from './handover.ts';
-import type { LogCall, Replica, ReplicaPort } from './replica.ts';
+import type { Replica, ReplicaPort } from './replica.ts';
+import type { LogCall } from '../../../base/unsaved.ts';
 
 /** The saved ids of the changes that were handed back. They are at most as many as the group remembers. */
 const KEY = 'handed-back';

@@ -4,7 +4,8 @@
  */
 import type { StoredCall } from '../object/layer.ts';
 import type { Change } from './change-log.ts';
-import type { LogCall, Replica } from './replica.ts';
+import type { Replica } from './replica.ts';
+import type { LogCall } from '../../../base/unsaved.ts';
 
 export class Handover {
   /** The changes that another tab saves, by id. */

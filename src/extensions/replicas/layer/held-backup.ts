@@ -5,7 +5,7 @@
  * A backup is overwritten only while no own change is on its way to the log, since it may be that change's only copy.
  */
 import type { Clock } from '../../../base/clock.ts';
-import type { LogCall } from './replica.ts';
+import type { LogCall } from '../../../base/unsaved.ts';
 
 /** The longest that a held edit is in RAM only, and the least time between two backups (our choice). */
 export const BACKUP_MS = 1_000;

@@ -5,7 +5,8 @@ import { traitsOf, withTraits } from '../../../base/traits.ts';
 import type { CallContext } from '../object/layer.ts';
 import { claim, owners } from '../object/object-owners.ts';
 import type { CheckedObject } from '../object/options.ts';
-import type { Form, Inherited } from './replica.ts';
+import type { Form } from './replica.ts';
+import type { Inherited } from '../../../base/unsaved.ts';
 import { SAVE_MARK, Session, type Reach, type SavedValues, type SessionPort } from './session.ts';
 
 /** A long replay takes a checkpoint in memory after this many calls, so that it never holds the whole log. */

@@ -7,26 +7,8 @@ import type { CallContext, Layer, StoredCall } from '../object/layer.ts';
 import { errorOf } from '../../../wrapper/effects/event-effects.ts';
 import type { Change, ChangeLog } from './change-log.ts';
 import type { StateHistory } from './state-history.ts';
+import type { Edit, LogCall } from '../../../base/unsaved.ts';
 import { Invalid } from './values.ts';
-
-export type LogCall = readonly [mark: string, data: unknown];
-
-/** A store's value before and after edits, as text, and the version of its form if that is not 0. */
-export type Edit = readonly [before: string, after: string, version?: number];
-
-/** Own changes that the log has not confirmed, as JSON. They take the form of calls only once the app has started. */
-export interface Unsaved {
-  readonly edits: readonly Edit[];
-  readonly calls: readonly LogCall[];
-}
-
-/** The unsaved changes of earlier pages. */
-export interface Inherited extends Unsaved {
-  /** Set if a page has had no room for all of its changes. */
-  readonly loss?: Error;
-  /** Called when they have become this session's calls. */
-  taken(): void;
-}
 
 /** Which own changes may wait for a later update: all, none, or only those that type and cut text. */
 export type MayHold = boolean | 'typing';

@@ -3,7 +3,7 @@ import type { Observable } from 'rxjs';
 import { nextTurn } from '#platform';
 import type { AgentEvent, Bowl } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { HearsayError } from '../../../base/errors.ts';
+import { appClosed, HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Limits } from '../../../base/limits.ts';
 import type { Random } from '../../../base/random.ts';
@@ -18,7 +18,8 @@ import { BACKUP_MS, HeldBackup } from './held-backup.ts';
 import { CallQueue } from './call-queue.ts';
 import { DroppedChanges } from './dropped-changes.ts';
 import { Pacer } from './pacer.ts';
-import type { Form, Inherited, LogCall, MayHold, Replica, ReplicaPort } from './replica.ts';
+import type { Form, MayHold, Replica, ReplicaPort } from './replica.ts';
+import type { Inherited, LogCall } from '../../../base/unsaved.ts';
 import { CALL_OVERHEAD_BYTES, SLICE_BYTES } from './slices.ts';
 import { hash } from './values.ts';
 
@@ -58,10 +59,6 @@ interface Quota {
 export interface Reach {
   readonly allowsPass: boolean;
   readonly pinsAudience: boolean;
-}
-
-export function appClosed(): HearsayError {
-  return new HearsayError('HEARSAY_CLOSED', { field: 'app', message: 'The app is closed, and saves no more changes.' });
 }
 
 export function storeNotLoaded(): HearsayError {

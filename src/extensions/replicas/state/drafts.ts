@@ -3,7 +3,8 @@
  * changes show beneath it. The drafts of one interval then leave as one change.
  */
 import type { ChangeLog } from '../layer/change-log.ts';
-import type { LogCall, MayHold, ReplicaPort } from '../layer/replica.ts';
+import type { MayHold, ReplicaPort } from '../layer/replica.ts';
+import type { LogCall } from '../../../base/unsaved.ts';
 import { applyChange, changeText, stamped } from './changes.ts';
 import { coalesce } from './coalesce.ts';
 import { applyInverting, type Inverse } from './inverse.ts';

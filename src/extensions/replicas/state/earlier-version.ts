@@ -1,5 +1,6 @@
 /** Own work in the form of an earlier version: the reversal of an old change, and what an old page has left behind. */
-import type { Edit, ReplicaPort } from '../layer/replica.ts';
+import type { ReplicaPort } from '../layer/replica.ts';
+import type { Edit } from '../../../base/unsaved.ts';
 import { decode, parse } from '../layer/values.ts';
 import { applyChange, changeText, defaultsFor, stamped } from './changes.ts';
 import { diff } from './diff.ts';

@@ -8,7 +8,7 @@ import {
   mayNameFiles,
   type NamedFile,
 } from '../layer/named-files.ts';
-import type { LogCall } from '../layer/replica.ts';
+import type { LogCall } from '../../../base/unsaved.ts';
 import { need } from '../layer/values.ts';
 import { partsOf } from './change-parts.ts';
 import { MAX_PARTS, STATE_MARK, type StatePart } from './changes.ts';

@@ -9,14 +9,8 @@ import type { AgentEvent } from '../../../base/agent.ts';
 import { assert, HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { link, ORIGIN, type Entry } from '../layer/change-log.ts';
-import {
-  publicError,
-  type Edit,
-  type LogCall,
-  type MayHold,
-  type Replica,
-  type ReplicaPort,
-} from '../layer/replica.ts';
+import { publicError, type MayHold, type Replica, type ReplicaPort } from '../layer/replica.ts';
+import type { Edit, LogCall } from '../../../base/unsaved.ts';
 import { atOnce } from '../layer/slices.ts';
 import type { GoneTarget, StateHistory } from '../layer/state-history.ts';
 import { decode, Invalid, need, parse, sizeOf, textOf } from '../layer/values.ts';

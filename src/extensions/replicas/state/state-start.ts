@@ -4,7 +4,8 @@
  */
 import { HearsayError } from '../../../base/errors.ts';
 import type { Entry } from '../layer/change-log.ts';
-import { publicError, type Edit, type LogCall, type ReplicaPort } from '../layer/replica.ts';
+import { publicError, type ReplicaPort } from '../layer/replica.ts';
+import type { Edit, LogCall } from '../../../base/unsaved.ts';
 import { atOnce } from '../layer/slices.ts';
 import { decode, parse, textOf } from '../layer/values.ts';
 import { adoptionOf, newFields, outlineOf, type Outline, type Unshared } from './adoption.ts';

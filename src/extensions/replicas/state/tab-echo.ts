@@ -2,18 +2,12 @@
  * Recognises a change that a store copies from another tab by itself. Under `tabNode` that change also arrives through
  * the log, so as an edit it would count twice, and go back and forth without end.
  */
-export const TABS_CHANNEL = 'hearsay-tabs/';
-
-let hasOtherTabs = false;
-
-/** Call it when another tab of a `tabNode` has spoken. Without one, nothing else brings such a change. */
-export function heardOtherTab(): void {
-  hasOtherTabs = true;
-}
+import { hasOtherTabs, TABS_CHANNEL } from '../../../base/platform/other-tabs.ts';
 
 /** Whether the running code, or its microtask, handles a `storage` event or a message of the app's own channel. */
 export function isTabEcho(): boolean {
-  if (!hasOtherTabs) return false;
+  // Without another tab, nothing else brings such a change.
+  if (!hasOtherTabs()) return false;
   const { event } = globalThis as {
     readonly event?: { readonly type?: string; readonly target?: unknown; readonly isTrusted?: boolean };
   };

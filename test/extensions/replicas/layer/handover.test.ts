@@ -1,7 +1,7 @@
 /** A page may close between the writes of two parts of one change. */
 import { expect, test } from '@jest/globals';
 import { Handover } from '../../../../src/extensions/replicas/layer/handover.ts';
-import type { LogCall } from '../../../../src/extensions/replicas/layer/replica.ts';
+import type { LogCall } from '../../../../src/base/unsaved.ts';
 
 const first: LogCall = ['change', { id: 'large', at: 0 }];
 const second: LogCall = ['change', { id: 'large', at: 1 }];

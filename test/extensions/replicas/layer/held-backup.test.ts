@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { DEFAULT_LIMITS } from '../../../../src/base/limits.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
-import type { LogCall } from '../../../../src/extensions/replicas/layer/replica.ts';
+import type { LogCall } from '../../../../src/base/unsaved.ts';
 import { SAVE_MARK, Session, type SavedValues } from '../../../../src/extensions/replicas/layer/session.ts';
 import type { StatePart } from '../../../../src/extensions/replicas/state/changes.ts';
 import { stateForm } from '../../../../src/extensions/replicas/state/state-form.ts';

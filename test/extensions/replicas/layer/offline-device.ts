@@ -1,7 +1,8 @@
 /** A replica on a log in memory, without a node. It replays from checkpoints, as the call log does. */
 import type { AgentEvent } from '../../../../src/base/agent.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import type { Form, LogCall, Replica } from '../../../../src/extensions/replicas/layer/replica.ts';
+import type { Form, Replica } from '../../../../src/extensions/replicas/layer/replica.ts';
+import type { LogCall } from '../../../../src/base/unsaved.ts';
 import type { CallContext, StoredCall } from '../../../../src/extensions/replicas/object/layer.ts';
 import { decodeState, encodeState } from '../../../../src/extensions/replicas/object/snapshot-codec.ts';
 
