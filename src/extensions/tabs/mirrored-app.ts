@@ -18,7 +18,7 @@ import { owners } from '../replicas/object/object-owners.ts';
 import type { StateApp } from '../../node/running-app.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { AppStatus } from '../../node/status/status-stream.ts';
-import { LifeCycle } from './life-cycle.ts';
+import { LifeCycle } from '../../tabs/life-cycle.ts';
 import {
   isAtRest,
   startApp,
@@ -27,9 +27,9 @@ import {
   type AppSpec,
   type Holder,
   type RovingApp,
-} from './roving-app.ts';
-import { isPassing, startError } from './setback.ts';
-import type { LockState, Stash, TabApp, TabStatus } from './tab-types.ts';
+} from '../../tabs/roving-app.ts';
+import { isPassing, startError } from '../../tabs/setback.ts';
+import type { LockState, Stash, TabApp, TabStatus } from '../../tabs/tab-types.ts';
 
 interface LogNews extends AppNews {
   /** The used share of the app's log, which paces typing. */

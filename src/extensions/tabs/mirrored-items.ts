@@ -5,7 +5,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { isPlain } from '../../marks/payload-cbor-encoder.ts';
 import type { ItemsApp } from '../../node/running-app.ts';
-import type { ItemsMirror } from './roving-app.ts';
+import type { ItemsMirror } from '../../tabs/roving-app.ts';
 
 interface Entry {
   readonly address: string;

@@ -2,7 +2,7 @@
 import { HearsayError } from '../../../base/errors.ts';
 import { shownGroupOf } from '../../../extensions/groups/api/group-internals.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
-import type { TabNode } from '../../../extensions/tabs/tab-types.ts';
+import type { TabNode } from '../../../tabs/tab-types.ts';
 
 export interface MovingTab<T> extends Pick<TabNode, 'use'> {
   /** Whether any tab has left the group. */

@@ -2,18 +2,18 @@
  * Listens to a target of `events` while its app does not run, so that no event falls between two nodes. The standby and
  * the running app each take over within the task in which the other ends.
  */
-import type { Agent, AgentEvent, Bowl, Effect, Effects, Sign } from '../../base/agent.ts';
-import { systemClock } from '../../base/clock.ts';
-import type { NodeLimits } from '../../base/limits.ts';
-import { hostOf, NO_HOST, type OwnCommand, type WrapperHost } from '../../base/wrapper-host.ts';
-import { rulesOf } from '../../marks/define-marks.ts';
-import type { ItemCommand } from '../../marks/item-commands.ts';
-import { CLOSING_WIRE } from '../../marks/reserved-paths.ts';
-import type { AgentParts } from '../../wrapper/intercept/intercepted.ts';
-import { Interception, type Page, type TabQueue } from '../../wrapper/intercept/interception.ts';
-import type { Message } from '../../wrapper/intercept/operator-types.ts';
-import type { Outcome } from '../../wrapper/intercept/pipeline.ts';
-import { Withdrawals } from '../../wrapper/intercept/withdrawals.ts';
+import type { Agent, AgentEvent, Bowl, Effect, Effects, Sign } from '../base/agent.ts';
+import { systemClock } from '../base/clock.ts';
+import type { NodeLimits } from '../base/limits.ts';
+import { hostOf, NO_HOST, type OwnCommand, type WrapperHost } from '../base/wrapper-host.ts';
+import { rulesOf } from '../marks/define-marks.ts';
+import type { ItemCommand } from '../marks/item-commands.ts';
+import { CLOSING_WIRE } from '../marks/reserved-paths.ts';
+import type { AgentParts } from '../wrapper/intercept/intercepted.ts';
+import { Interception, type Page, type TabQueue } from '../wrapper/intercept/interception.ts';
+import type { Message } from '../wrapper/intercept/operator-types.ts';
+import type { Outcome } from '../wrapper/intercept/pipeline.ts';
+import { Withdrawals } from '../wrapper/intercept/withdrawals.ts';
 
 const CLOSING: Sign = { type: 'fact', mark: 'closing', data: null };
 

@@ -2,9 +2,9 @@
  * Keeps a page's unsaved changes in `localStorage`, the only storage that a closing page can still write. Nothing
  * tells a frozen page from one that was killed. So the tab with the node takes every entry, and leaves a receipt.
  */
-import { primitives } from '../../base/crypto/index.ts';
-import { HearsayError } from '../../base/errors.ts';
-import type { Inherited, Unsaved } from '../../base/unsaved.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { HearsayError } from '../base/errors.ts';
+import type { Inherited, Unsaved } from '../base/unsaved.ts';
 import type { Stash, Stashed } from './tab-types.ts';
 
 declare const localStorage: {

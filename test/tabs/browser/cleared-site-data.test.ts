@@ -1,6 +1,6 @@
 /** The user clears the site's data while a page runs. */
 import { expect, test } from '@jest/globals';
-import type { GossipConfig } from '../../src/index.ts';
+import type { GossipConfig } from '../../../src/index.ts';
 import { friendOf, inChromium, openPage, start, type ChatPage } from './chat-page.ts';
 
 // In the page.

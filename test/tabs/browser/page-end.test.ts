@@ -1,7 +1,7 @@
 /** Under `tabNode`, what a page sends as it ends arrives once, at the latest after its next start. */
 import { expect, test } from '@jest/globals';
 import { address, friendOf, inChromium, openPage, reportsOf, start, type ChatPage } from './chat-page.ts';
-import type { Tab } from './chromium.ts';
+import type { Tab } from '../../browser/chromium.ts';
 
 // In the page.
 declare const { chat, app }: ChatPage;

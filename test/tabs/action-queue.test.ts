@@ -1,13 +1,13 @@
 import { afterEach, expect, test } from '@jest/globals';
 import { of } from 'rxjs';
-import { fact, save, type Agent, type AgentEvent, type Effect } from '../../../src/base/agent.ts';
-import { defineMarks, HearsayError, withGossip, type GossipApp, type HearsayNode } from '../../../src/index.ts';
-import { GOSSIP_ITEMS_MARK, itemEffect } from '../../../src/marks/item-commands.ts';
-import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../../src/marks/reserved-paths.ts';
-import { ActionQueue, type ActionPort } from '../../../src/extensions/tabs/action-queue.ts';
-import { MAX_RECEIPTS, Once, withReceipts } from '../../../src/extensions/tabs/action-receipts.ts';
-import type { Unsaved } from '../../../src/base/unsaved.ts';
-import { TestNetwork } from '../../support/nodes.ts';
+import { fact, save, type Agent, type AgentEvent, type Effect } from '../../src/base/agent.ts';
+import { defineMarks, HearsayError, withGossip, type GossipApp, type HearsayNode } from '../../src/index.ts';
+import { GOSSIP_ITEMS_MARK, itemEffect } from '../../src/marks/item-commands.ts';
+import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../src/marks/reserved-paths.ts';
+import { ActionQueue, type ActionPort } from '../../src/tabs/action-queue.ts';
+import { MAX_RECEIPTS, Once, withReceipts } from '../../src/tabs/action-receipts.ts';
+import type { Unsaved } from '../../src/base/unsaved.ts';
+import { TestNetwork } from '../support/nodes.ts';
 
 const NOBODY = { resolve: () => undefined, reject: () => undefined };
 const line = (text: string): Effect => fact([SOURCE_PATH], 'line', text);

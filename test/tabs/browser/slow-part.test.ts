@@ -1,7 +1,7 @@
 /** A page whose code does not load says why. */
 import { afterAll, expect, test } from '@jest/globals';
-import { findChromium, openBrowser } from './chromium.ts';
-import { bundle, serve } from './web-server.ts';
+import { findChromium, openBrowser } from '../../browser/chromium.ts';
+import { bundle, serve } from '../../browser/web-server.ts';
 
 /** As under Vite 7, the part imports the page, which awaits the part. The page's timers are a hundred times faster. */
 const PAGE = `

@@ -1,8 +1,8 @@
 /** Hands the actions of a closed tab back to the app, as the calls that would repeat them. */
-import type { AgentEvent, FactEffect, MarkedData } from '../../base/agent.ts';
-import { GOSSIP_ITEMS_MARK, type ItemCommand } from '../../marks/item-commands.ts';
-import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK } from '../../marks/reserved-paths.ts';
-import { TASK_MARK } from '../../wrapper/intercept/interception.ts';
+import type { AgentEvent, FactEffect, MarkedData } from '../base/agent.ts';
+import { GOSSIP_ITEMS_MARK, type ItemCommand } from '../marks/item-commands.ts';
+import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK } from '../marks/reserved-paths.ts';
+import { TASK_MARK } from '../wrapper/intercept/interception.ts';
 
 /** The mark of a target's event that has yet to enter `outgoing`. Only a tab's queue and its stash have it. */
 export const INPUT_MARK = 'gossip-operator-input';

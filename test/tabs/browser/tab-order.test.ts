@@ -1,13 +1,20 @@
 /** A user's actions take effect in their order, under `createNode`, in the tab with the node, and in a tab without. */
 import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { seededRandom } from '../../src/base/random.ts';
-import { createNode, handlers, withGossip, wsTransport, type HearsayNode, type TabGossipApp } from '../../src/index.ts';
-import { ORPHAN_MS } from '../../src/extensions/tabs/action-queue.ts';
-import { createIdentity } from '../../src/transport/identity.ts';
-import { until } from '../support/until.ts';
-import { findChromium, openBrowser, type Tab } from './chromium.ts';
-import { bundle, serve } from './web-server.ts';
+import { seededRandom } from '../../../src/base/random.ts';
+import {
+  createNode,
+  handlers,
+  withGossip,
+  wsTransport,
+  type HearsayNode,
+  type TabGossipApp,
+} from '../../../src/index.ts';
+import { ORPHAN_MS } from '../../../src/tabs/action-queue.ts';
+import { createIdentity } from '../../../src/transport/identity.ts';
+import { until } from '../../support/until.ts';
+import { findChromium, openBrowser, type Tab } from '../../browser/chromium.ts';
+import { bundle, serve } from '../../browser/web-server.ts';
 
 const PAGE = `
   import { buffer, filter, firstValueFrom, merge, mergeAll, NEVER } from 'rxjs';

@@ -1,11 +1,11 @@
 /** The life cycle of an app in one tab: it opens, outlives hand-overs and passing failures, closes, and ends once. */
 import { Subject } from 'rxjs';
 import { nextTurn } from '#platform';
-import type { AgentEvent } from '../../base/agent.ts';
-import { appClosed } from '../../base/errors.ts';
-import { AppEvents } from '../../node/app-events.ts';
-import type { App } from '../../node/running-app.ts';
-import { StatusStream } from '../../node/status/status-stream.ts';
+import type { AgentEvent } from '../base/agent.ts';
+import { appClosed } from '../base/errors.ts';
+import { AppEvents } from '../node/app-events.ts';
+import type { App } from '../node/running-app.ts';
+import { StatusStream } from '../node/status/status-stream.ts';
 import { deferred, type Holder } from './roving-app.ts';
 import { isPassing, Setback } from './setback.ts';
 import type { LockState, TabApp, TabStatus } from './tab-types.ts';

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { LocalStash } from '../../../src/extensions/tabs/stash.ts';
-import type { Unsaved } from '../../../src/base/unsaved.ts';
+import { LocalStash } from '../../src/tabs/stash.ts';
+import type { Unsaved } from '../../src/base/unsaved.ts';
 
 const QUOTA_CHARS = 1_000;
 

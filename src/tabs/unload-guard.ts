@@ -2,12 +2,12 @@
  * Lets a page's last messages outlive it. An unloading page gets no further turn in which its agent could write, so
  * each message in the agent's queue is also an action of the tab, and `outgoing` gives up what it holds.
  */
-import type { Agent, AgentEvent, MarkedData } from '../../base/agent.ts';
-import type { WrapperHost } from '../../base/wrapper-host.ts';
-import { refusalOf } from '../../wrapper/effects/chosen-audience.ts';
-import { TASK_MARK, type Page } from '../../wrapper/intercept/interception.ts';
-import type { Message } from '../../wrapper/intercept/operator-types.ts';
-import type { Task, TaskData } from '../../wrapper/intercept/task.ts';
+import type { Agent, AgentEvent, MarkedData } from '../base/agent.ts';
+import type { WrapperHost } from '../base/wrapper-host.ts';
+import { refusalOf } from '../wrapper/effects/chosen-audience.ts';
+import { TASK_MARK, type Page } from '../wrapper/intercept/interception.ts';
+import type { Message } from '../wrapper/intercept/operator-types.ts';
+import type { Task, TaskData } from '../wrapper/intercept/task.ts';
 import type { ActionQueue } from './action-queue.ts';
 import { INPUT_MARK } from './dropped-actions.ts';
 import type { Holder } from './roving-app.ts';

@@ -2,11 +2,11 @@
 import { EventEmitter } from 'node:events';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { createNode, withGossip, wsTransport, type HearsayNode, type TabNode } from '../../src/index.ts';
-import { createIdentity } from '../../src/transport/identity.ts';
-import { pause, until } from '../support/until.ts';
-import { findChromium, openBrowser, type Tab } from './chromium.ts';
-import { bundle, serve } from './web-server.ts';
+import { createNode, withGossip, wsTransport, type HearsayNode, type TabNode } from '../../../src/index.ts';
+import { createIdentity } from '../../../src/transport/identity.ts';
+import { pause, until } from '../../support/until.ts';
+import { findChromium, openBrowser, type Tab } from '../../browser/chromium.ts';
+import { bundle, serve } from '../../browser/web-server.ts';
 
 interface Version {
   readonly hasAudience: boolean;

@@ -1,12 +1,12 @@
 /** Attaches stores, classes, items and notifications to `tabNode`. */
-import { systemClock } from '../../base/clock.ts';
-import { traitsOf } from '../../base/traits.ts';
-import { ruleOf, type MarkCodec, type Marks, type MarkSchemas } from '../../marks/define-marks.ts';
-import type { Node } from '../../node/node.ts';
-import type { LayeredWrappedObject } from '../replicas/layer/layered-object.ts';
-import { MirroredApp } from './mirrored-app.ts';
-import { MirroredItems } from './mirrored-items.ts';
-import { PageNotifications } from './notifications/page-notifications.ts';
+import { systemClock } from '../base/clock.ts';
+import { traitsOf } from '../base/traits.ts';
+import { ruleOf, type MarkCodec, type Marks, type MarkSchemas } from '../marks/define-marks.ts';
+import type { Node } from '../node/node.ts';
+import type { LayeredWrappedObject } from '../extensions/replicas/layer/layered-object.ts';
+import { MirroredApp } from '../extensions/tabs/mirrored-app.ts';
+import { MirroredItems } from '../extensions/tabs/mirrored-items.ts';
+import { PageNotifications } from '../extensions/tabs/notifications/page-notifications.ts';
 import type { AppSpec, Holder, ItemsMirror, RovingApp } from './roving-app.ts';
 import type { TabNode, Tabs } from './tab-types.ts';
 

@@ -1,5 +1,5 @@
 /** The failures that an app of `tabNode` outlives, and when it tries again. */
-import { HearsayError, type ErrorCode } from '../../base/errors.ts';
+import { HearsayError, type ErrorCode } from '../base/errors.ts';
 import type { TabStatus } from './tab-types.ts';
 
 const MAX_REST_TICKS = 32;

@@ -11,11 +11,11 @@ import {
   type HearsayNode,
   type TabGossipApp,
   type TabNode,
-} from '../../src/index.ts';
-import { createIdentity } from '../../src/transport/identity.ts';
-import { next } from '../support/nodes.ts';
-import { findChromium, openBrowser, type Tab } from './chromium.ts';
-import { bundle, serve } from './web-server.ts';
+} from '../../../src/index.ts';
+import { createIdentity } from '../../../src/transport/identity.ts';
+import { next } from '../../support/nodes.ts';
+import { findChromium, openBrowser, type Tab } from '../../browser/chromium.ts';
+import { bundle, serve } from '../../browser/web-server.ts';
 
 type Form = 'emitter' | 'handlers' | 'buffered' | 'group' | 'marks';
 

@@ -6,9 +6,9 @@
  * highest serial. So a busy tab does not push out the receipts of a frozen one.
  */
 import { Observable, startWith } from 'rxjs';
-import { forget, save, type Agent, type Bowl, type Effect, type Effects, type Emission } from '../../base/agent.ts';
-import { isPromise, isStream, listOf } from '../../base/effect-guards.ts';
-import { traitsOf, withTraits } from '../../base/traits.ts';
+import { forget, save, type Agent, type Bowl, type Effect, type Effects, type Emission } from '../base/agent.ts';
+import { isPromise, isStream, listOf } from '../base/effect-guards.ts';
+import { traitsOf, withTraits } from '../base/traits.ts';
 
 /** Twice the events that wait in a tab by default (our choice). */
 export const MAX_RECEIPTS = 2_000;
