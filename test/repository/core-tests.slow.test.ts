@@ -17,8 +17,14 @@ function filesOf(script: string, choice: { readonly PART?: string } = {}): strin
 test("`npm run test:core` has the core's tests of all tiers, and `PART=rest` has each other file", () => {
   const [core, rest] = [filesOf('test:core'), filesOf('test:all', { PART: 'rest' })];
   expect(core).toEqual(
-    expect.arrayContaining(['test/node/trust.test.ts', 'test/node/kill.slow.test.ts', 'test/wire/versions.test.ts']),
+    expect.arrayContaining([
+      'test/node/trust.test.ts',
+      'test/node/kill.slow.test.ts',
+      'test/wire/versions.test.ts',
+      'test/tabs/browser/page-end.test.ts',
+      'test/tools/cli/relay.test.ts',
+    ]),
   );
-  expect(core.filter((path) => /\/(browser|groups|items|outbox)\//.test(path))).toEqual([]);
+  expect(core.filter((path) => /^test\/browser\/|\/(groups|items|outbox|cli\/relay)\//.test(path))).toEqual([]);
   expect([...core, ...rest].sort()).toEqual(filesOf('test:all').sort());
 });
