@@ -77,6 +77,18 @@ test('the command refuses an argument that is no port', () => {
   });
 
   // Each test goes on from the one before it.
+  test("on a narrow screen, the first step leaves most of Ann's phone in sight", async () => {
+    await ready('Only Ann online');
+    await tab.emulate(NARROW);
+    const { top, bottom } = await tab.run(() => {
+      const [box] = Array.from(document.querySelectorAll('#Ann iframe'), (one) => one.getBoundingClientRect());
+      return { top: box!.top, bottom: box!.bottom };
+    });
+    await screenshot('first-small', NARROW);
+    await tab.emulate(LAPTOP);
+    expect((NARROW.height - top) / (bottom - top)).toBeGreaterThan(0.9);
+  });
+
   test('in five clicks, an offer reaches Cat with no two phones on together, and a private one stops at Bob', async () => {
     await ready('Only Ann online');
     expect(await cardsOf('Cat')).toEqual(AT_FIRST);
