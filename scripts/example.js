@@ -4,13 +4,13 @@ import process, { argv, exit } from 'node:process';
 
 const SHOWS = {
   'wrap-existing-agent': 'Start here: an object with handlers, a class and an agent are shared as they are.',
+  room: 'A web page that anybody with its link can enter: who is there, a chat, and pointers.',
   'trust-at-runtime': '`hops`, `hear` and `tell` change while an app runs.',
   'replay-after-restart': 'The seen-set stops repeats after a restart, and moves to another machine.',
   rumors: 'Rumors at a terminal, for your pals and their pals.',
   'thousand-friends': 'An app runs for a thousand simulated people, half of whom are away.',
   chat: 'An end-to-end encrypted group chat at a terminal.',
   face: "Friends' photos travel in a group, and show on a page.",
-  tab: 'A chat in which each visitor runs a node in a browser tab.',
   'shopping-list': 'A list that friends edit in their browsers, also offline.',
   'publish-subscribe': 'Bytes on an open topic, with two readers and its events.',
   'topic-counter': 'Counts in a topic, and prints the numbers of others.',

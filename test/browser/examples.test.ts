@@ -65,32 +65,19 @@ const end = async (one: Running): Promise<void> => {
 };
 
 const inBrowser = (): void => {
-  test('tab: a friend opens the link, and both talk, also after a reload', async () => {
-    const ann = example('tab', 'Ann', '0');
-    const link = await linkIn(ann, 'For one friend: ');
-    const bob = await browser.open(link, 'Bob');
-    await type(bob, '#say', 'hello Ann');
-    await ann.line((line) => line === 'Bob: hello Ann');
-    await bob.reload();
-    ann.write('still there?');
-    await shows(bob, '#chat p', 'Bob: hello Ann', 'Ann: still there?');
-    const eve = await browser.open(link, 'Eve');
-    await shows(eve, 'body', 'This invite is used up. Ask for a new one.');
-    await end(ann);
-  });
-
-  test('tab: a second tab says that the first is open, and takes over', async () => {
-    const ann = example('tab', 'Eva', '0');
-    const { origin } = new URL(await linkIn(ann, 'For one friend: '));
-    const first = await browser.open(origin);
+  test('shopping-list: a used link says so, and a second tab waits for the first', async () => {
+    const home = example('shopping-list', 'Shop', '0');
+    const link = await linkIn(home, 'For one friend: ');
+    const first = await browser.open(link);
     await type(first, '#say', 'I did not say my name');
     await shows(first, '#chat p', 'Somebody: I did not say my name');
-    const second = await browser.open(origin);
+    await shows(await browser.open(link, 'Eve'), 'body', 'This invite is used up. Ask for a new one.');
+    const second = await browser.open(new URL(link).origin);
     await shows(second, 'body', 'This page is open in another tab. Go on there, or close that tab.');
     await first.close();
     await shows(second, '#chat p', 'Somebody: I did not say my name');
     await second.close();
-    await end(ann);
+    await end(home);
   });
 
   test('shopping-list: three friends change it offline, and all have the same list in the end', async () => {

@@ -1,0 +1,61 @@
+/** Runs `hearsay relay`, and serves the room's page, both on this computer only. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { basename, extname } from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+import { inScratchDir } from '../scratch-dir.ts';
+
+const TYPES: Readonly<Record<string, string>> = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' };
+/** This file runs from build/examples. */
+const inCheckout = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+
+export function main(print: (line: string) => void, [port = '7730'] = process.argv.slice(2)): Promise<void> {
+  return inScratchDir(async (dir) => {
+    const flags = ['--json', '--host', '127.0.0.1', '--port', '0', '--dir', dir];
+    const relay = spawn(process.execPath, [inCheckout('dist/cli/bin.js'), 'relay', ...flags]);
+    const ended = once(relay, 'close');
+    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => relay.kill());
+    const server = createServer();
+    try {
+      const failed = ended.then(() => Promise.reject(new Error('The relay did not start.')));
+      const [line] = (await Promise.race([once(createInterface(relay.stdout), 'line'), failed])) as [string];
+      const files = await bundle((JSON.parse(line) as { readonly url: string }).url);
+      server.on('request', ({ url = '/' }, response) => {
+        const name = basename(url) || 'index.html';
+        response.writeHead(files.has(name) ? 200 : 404, { 'Content-Type': TYPES[extname(name)] ?? 'font/woff2' });
+        response.end(files.get(name));
+      });
+      await once(server.listen(Number(port), '127.0.0.1'), 'listening');
+      print(`Open http://127.0.0.1:${(server.address() as AddressInfo).port}/ to enter a new room. Ctrl-C ends it.`);
+      print('To be a second person, open the link of that room in a private window or another browser.');
+      await ended;
+    } finally {
+      relay.kill();
+      server.close();
+      server.closeAllConnections();
+      await ended;
+    }
+  });
+}
+
+/** @returns the site's files by name. Any bundler will do */
+async function bundle(relay: string): Promise<ReadonlyMap<string, Uint8Array>> {
+  const { outputFiles } = await build({
+    entryPoints: ['index.html', 'page.ts', 'style.css'].map((name) => inCheckout(`examples/room/${name}`)),
+    define: { RELAY: JSON.stringify(relay) },
+    loader: { '.html': 'copy', '.woff2': 'file' },
+    bundle: true,
+    splitting: true,
+    minify: true,
+    format: 'esm',
+    outdir: 'site',
+    write: false,
+    // Otherwise esbuild would follow the paths in this project's own tsconfig.json.
+    tsconfigRaw: {},
+  });
+  return new Map(outputFiles.map(({ path, contents }) => [basename(path), contents]));
+}

@@ -1,0 +1,106 @@
+/** The two pages of the manual and `npm run example -- room`, each in several profiles with a real relay. */
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, describe, expect, test } from '@jest/globals';
+import { findChromium, openBrowser, type Tab } from '../../browser/chromium.ts';
+import { ROOT, serveFiles, withFonts } from '../../browser/shared-page.ts';
+import { bundle } from '../../browser/web-server.ts';
+import { builtFile, spawnModule } from '../../support/child.ts';
+import { parsePage } from '../../support/markdown.ts';
+import { pause, until } from '../../support/until.ts';
+import { startRelay } from '../../tools/cli/relay-process.ts';
+
+// In the pages.
+interface Element {
+  readonly textContent: string;
+  value: string;
+  click(): void;
+  requestSubmit(): void;
+}
+declare const document: { querySelector(name: string): Element; querySelectorAll(name: string): Iterable<Element> };
+declare const location: { readonly href: string };
+
+const { blocks } = parsePage('chapter', readFileSync(`${ROOT}docs/manual/4-pages.md`, 'utf8'));
+const codeOf = (language: string, at: number): string => blocks.filter((one) => one.language === language)[at]!.code;
+const chromium = await findChromium();
+const browser = chromium && (await openBrowser(withFonts(chromium)));
+const ends: (() => unknown)[] = [];
+
+afterAll(async () => {
+  await browser?.close();
+  for (const end of ends) await end();
+});
+
+async function serveFromManual(at: number): Promise<string> {
+  const relay = await startRelay();
+  const script = await bundle(codeOf('js', at).replace(':7700', `:${relay.port}`));
+  const site = await serveFiles(new Map(Object.entries({ '/': codeOf('html', at), '/main.js': script })));
+  ends.push(site.close);
+  return site.url;
+}
+
+const textsOf = (tab: Tab, selector: string): Promise<string[]> =>
+  tab.run((name) => Array.from(document.querySelectorAll(name), ({ textContent }) => textContent), selector);
+const shows = (tab: Tab, selector: string, ...texts: string[]): Promise<void> =>
+  until(async () => JSON.stringify(await textsOf(tab, selector)) === JSON.stringify(texts), pause);
+const say = (tab: Tab, text: string): Promise<void> =>
+  tab.run((line) => {
+    document.querySelector('form input').value = line;
+    document.querySelector('form').requestSubmit();
+  }, text);
+
+test('the room of the manual has at most 15 lines, with its form', () => {
+  expect((codeOf('html', 0) + codeOf('js', 0)).split('\n').filter(Boolean).length).toBeLessThanOrEqual(15);
+});
+
+(browser === undefined ? describe.skip : describe)('in several profiles', () => {
+  test("the manual's room shows each line in every tab, also after a reload", async () => {
+    const ann = await browser!.open(await serveFromManual(0));
+    const link = await ann.run(() => location.href);
+    await say(ann, 'anybody?');
+    const bob = await browser!.open(link, 'Bob');
+    await shows(bob, 'pre', 'anybody?\n');
+    const second = await browser!.open(link);
+    await bob.reload();
+    await say(bob, 'me');
+    for (const tab of [ann, second, bob]) await shows(tab, 'pre', 'anybody?\nme\n');
+    await Promise.all([ann, second, bob].map((tab) => tab.close()));
+  });
+
+  test("the manual's friends get what they missed, and a used invite shows no error", async () => {
+    const url = await serveFromManual(1);
+    const ann = await browser!.open(url);
+    await ann.run(() => document.querySelector('button').click());
+    await until(async () => (await textsOf(ann, 'p'))[0] !== '', pause);
+    const bob = await browser!.open((await textsOf(ann, 'p'))[0]!.replace('For one friend: ', ''), 'Bob');
+    await shows(bob, 'p', 'You are friends.');
+    await say(bob, 'hello');
+    await shows(ann, 'pre', 'hello\n');
+    await ann.close();
+    await say(bob, 'still there?');
+    await bob.reload();
+    await shows(bob, 'p', 'You are friends.');
+    const again = await browser!.open(url);
+    await until(async () => (await textsOf(again, 'pre'))[0]!.endsWith('hello\nstill there?\n'), pause);
+    await Promise.all([again, bob].map((tab) => tab.close()));
+  });
+
+  test('the example shows who is there, the chat and a pointer', async () => {
+    for (const path of ['examples/room', 'examples/phones/font.css'])
+      cpSync(ROOT + path, builtFile(path), { recursive: true });
+    mkdirSync(builtFile('dist/cli'), { recursive: true });
+    writeFileSync(builtFile('dist/cli/bin.js'), "import '../../src/tools/cli/bin.js';");
+    const example = spawnModule('scripts/example.js', ['room', '0']);
+    ends.push(() => example.kill('SIGTERM'));
+    const ann = await browser!.open(/http:\S+/.exec(await example.line())![0], 'Ann');
+    const bob = await browser!.open(await ann.run(() => location.href), 'Bob');
+    await shows(ann, '.people li', 'You', await bob.run(() => document.querySelector('#name').value));
+    await say(bob, 'look here');
+    await shows(ann, '.lines p', 'look here');
+    await bob.click({ x: 100, y: 300 });
+    await until(async () => (await textsOf(ann, '.cursor:not([hidden])')).length === 1, pause);
+    await bob.close();
+    await shows(ann, '.count', 'Only you are here');
+    expect(ann.complaints.filter((line) => !line.startsWith('WebSocket'))).toEqual([]);
+    expect(await example.kill('SIGINT')).toEqual({ code: 0, signal: null });
+  });
+});
