@@ -15,13 +15,12 @@ import { PageSender } from './page-sender.ts';
 import { quarantinedOffers } from './quarantined-calls.ts';
 import type { Segment } from './segments.ts';
 import { digestOf, type LoggedCall } from './stored-calls.ts';
+import { PROBE_WIRE } from './running-catch-ups.ts';
 
 /** A page has about this many bytes of calls, and leaves when at most as many are unacknowledged (our choice). */
 const WINDOW_BYTES: number = 512 * 1024;
 /** A log of at most this many calls is offered at once: its ids cost less than the wait for a cursor (our choice). */
 const SHORT_LOG = 64;
-/** The wire of the timer after which busy subscribers are asked again. */
-export const PROBE_WIRE = '/object/probe';
 const PROBE_MS = 1_000;
 
 interface Session {

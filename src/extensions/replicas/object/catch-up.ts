@@ -25,24 +25,13 @@ import { CatchUpSender } from './catch-up-sender.ts';
 import { eventEffect } from '../../../wrapper/effects/event-effects.ts';
 import { laterOn } from './object-events.ts';
 import { PageReceiver } from './page-receiver.ts';
+import { catchUps, CAUGHT_UP_WIRE, FORGOTTEN_WIRE } from './running-catch-ups.ts';
 import { hasRoomForStrangers, isStranger } from './stranger-share.ts';
-
-/** The wire on which the object learns that the pages of a long log have ended. */
-export const CAUGHT_UP_WIRE = '/object/caught-up';
-/** The wire on which it learns that calls have left its log. */
-export const FORGOTTEN_WIRE = '/object/forgotten';
 
 const CROWDED = eventEffect({
   name: 'incomplete',
   reason: 'calls from beyond your friends are left out, since the log is close to limits.maxLogBytes',
 });
-
-const running = new WeakMap<object, CatchUp>();
-
-/** `undefined` unless the agent is a logged object among friends. */
-export function catchUpOf({ run }: Bowl): CatchUp | undefined {
-  return running.get(run);
-}
 
 export class CatchUp implements ObjectLog<ObjectTask> {
   readonly pinsAudience: boolean;
@@ -70,7 +59,7 @@ export class CatchUp implements ObjectLog<ObjectTask> {
     this.#exchange = exchange;
     this.#bowl = bowl;
     this.#hops = core.config.hops;
-    running.set(bowl.run, this);
+    catchUps.set(bowl.run, this);
   }
 
   start(bowl: Bowl): readonly Effect[] {

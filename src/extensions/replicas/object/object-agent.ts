@@ -27,15 +27,15 @@ import { CallCodec, type Call, type CallMessage } from './call-codec.ts';
 import { CallLinks } from './call-links.ts';
 import { callLogOf, PACK_WIRE, type CallLog } from './call-log.ts';
 import { CURSOR, PAGE, RESUME } from './catch-up-pokes.ts';
-import { PROBE_WIRE } from './catch-up-sender.ts';
-import { catchUpOf, CAUGHT_UP_WIRE, FORGOTTEN_WIRE } from './catch-up.ts';
 import { adoptedCalls, peekPrevious } from './earlier-data.ts';
 import { GeneratedValues } from './generated-values.ts';
 import { eventEffect } from '../../../wrapper/effects/event-effects.ts';
+import { loadLoggedRun } from './lazy-logged-run.ts';
 import { needsAuthors, type CheckedObject } from './options.ts';
 import { claim, owners } from './object-owners.ts';
 import type { CallReader } from './replica-log.ts';
 import { REPLAY_WIRE, RollbackReplayObject } from './rollback-replay-object.ts';
+import { catchUpOf, CAUGHT_UP_WIRE, FORGOTTEN_WIRE, PROBE_WIRE } from './running-catch-ups.ts';
 import { HOLD_WIRE } from './settle-hold.ts';
 import { SyncProgress } from './sync-progress.ts';
 import { andThen, attempt, type MaybePromise } from './maybe-promise.ts';
@@ -91,6 +91,7 @@ export function objectAgent(target: CheckedObject): {
   };
   const wrapped: WrappedObject = {
     methods: [...target.methods.keys()],
+    loadCode: loadLoggedRun,
     isInside: () => current?.replica.isInside === true,
     progress: () => current?.progress,
     argumentOf: (message) => (message as CallMessage).data,

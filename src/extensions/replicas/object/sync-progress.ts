@@ -7,7 +7,8 @@ import { readConfig } from '../../../wrapper/gossip-config-accessors.ts';
 import { selected } from '../../../wrapper/core/hear-tell-peer-policy.ts';
 import { inAudience } from './audience.ts';
 import type { Call } from './call-codec.ts';
-import { catchUpOf, type CatchUp } from './catch-up.ts';
+import type { CatchUp } from './catch-up.ts';
+import { catchUpOf } from './running-catch-ups.ts';
 import { NOBODY, UnconfirmedCalls, UNSIGNED } from './unconfirmed-calls.ts';
 
 const ANYBODY = 'anybody';
