@@ -47,7 +47,8 @@ export class CatchUpTracker {
     for (const [token, { sender, heardBefore, stage }] of this.#subscriptions) {
       if (senders.get(sender) === token) continue;
       this.#subscriptions.delete(token);
-      if (stage !== 'applied' && (sender.heard > heardBefore || sender.openCount > 0)) this.#hasCaughtUp = false;
+      if (stage !== 'applied' && (sender.counts.first > heardBefore || sender.receiving.openCount > 0))
+        this.#hasCaughtUp = false;
     }
     for (const [sender, token] of senders) {
       const subscription = this.#subscriptions.get(token) ?? this.#begin(sender, token);
@@ -72,7 +73,7 @@ export class CatchUpTracker {
 
   /** The object learns of a subscription in an event, and until then speaks of the one before. */
   #begin(sender: Peer, token: object): Subscription {
-    const subscription: Subscription = { sender, heardBefore: sender.heard, stage: 'waiting' };
+    const subscription: Subscription = { sender, heardBefore: sender.counts.first, stage: 'waiting' };
     this.#subscriptions.set(token, subscription);
     this.#port.settle(() => this.#enter(subscription, 'receiving'));
     return subscription;
@@ -90,10 +91,10 @@ export class CatchUpTracker {
   /** Releases before 0.4, and objects without a log, do not say when they have sent everything. */
   #probe(subscription: Subscription): void {
     const { sender } = subscription;
-    const before = sender.received;
+    const before = sender.receiving.received;
     this.#port.barrier(sender.id as PeerId, (error) => {
       if (error !== undefined) subscription.stage = 'receiving';
-      else this.#enter(subscription, sender.received - before < BACKLOG_RECORDS ? 'received' : 'receiving');
+      else this.#enter(subscription, sender.receiving.received - before < BACKLOG_RECORDS ? 'received' : 'receiving');
     });
   }
 

@@ -31,7 +31,7 @@ export class CutRumors {
     this.#open.delete(number);
     if (peer !== undefined) add(this.#counts, peer, 1);
     else if (dueTo !== undefined)
-      this.#evicted.set(dueTo, { acked: dueTo.acked, count: this.#evictedSinceAck(dueTo) + 1 });
+      this.#evicted.set(dueTo, { acked: dueTo.sending.acked, count: this.#evictedSinceAck(dueTo) + 1 });
   }
 
   /** Returns the counts since the last call. */
@@ -51,7 +51,7 @@ export class CutRumors {
 
   #evictedSinceAck(peer: Peer): number {
     const evicted = this.#evicted.get(peer);
-    return evicted?.acked === peer.acked ? evicted.count : 0;
+    return evicted?.acked === peer.sending.acked ? evicted.count : 0;
   }
 }
 

@@ -146,9 +146,9 @@ export class JournalEntries {
     for (let i = 0; i < peer.length; i += 1) this.#bytes[at + ENTRY_BYTES + i] = peer.charCodeAt(i);
   }
 
-  /** Appends that the column has gone to a new peer after the rumor with this number, which is at least 1. */
+  /** Appends that the column has gone to a new peer after the rumor with this number, unless that is 0. */
   reassigned(column: number, number: number): void {
-    this.cursor('', column, -number);
+    if (number > 0) this.cursor('', column, -number);
   }
 
   /**

@@ -1,4 +1,14 @@
-/** The rumors that a topic's log has dropped before one peer had them, until the peer is known to be told. Sans-I/O. */
+/**
+ * Counts the rumors that the log has dropped before one peer had them, until that peer is known to have the count.
+ * Each such rumor is in exactly one of three states, and {@link PeerLosses.unconfirmed} is their sum:
+ *
+ *     state       entered by                          left by
+ *     in flight   droppedInFlight                     acknowledged: it has arrived. wanted, interrupted: to unsent
+ *     unsent      add, leaveToOutbox                  markSent: to reported. take: the caller accounts for it
+ *     reported    markSent                            acknowledged: the peer has the count. interrupted: to unsent
+ *
+ * A rumor keeps its kind of loss in all three. Only the methods here change a count. Sans-I/O.
+ */
 import { keyOf } from './rumor-frame-format.ts';
 
 export interface LossCounts {
@@ -13,33 +23,50 @@ export const noLosses = (): LossCounts => ({ lost: 0, inOutbox: 0, unlisted: 0 }
 
 export class PeerLosses {
   /** The losses that the pal has yet to be sent. */
-  unsent: LossCounts = noLosses();
-  /** The id of the newest rumor that is left to the outbox. */
-  newestInOutbox: Uint8Array | undefined;
+  readonly #unsent: LossCounts = noLosses();
+  readonly unsent: Readonly<LossCounts> = this.#unsent;
+  #newestInOutbox: Uint8Array | undefined;
   /** A report has no Ack of its own, so the Ack of the next record, which has this sequence number, confirms it. */
-  #sent: (LossCounts & { readonly sequence: number })[] = [];
+  #reported: (LossCounts & { readonly sequence: number })[] = [];
   /** Dropped rumors whose Offer or Rumor is in flight, by id. An Ack of `sent` records shows that they arrived. */
   readonly #inFlight = new Map<string, { readonly sent: number; readonly kind: keyof LossCounts }>();
   #inFlightCounts: LossCounts = noLosses();
+
+  /** The id of the newest rumor that is left to the outbox. */
+  get newestInOutbox(): Uint8Array | undefined {
+    return this.#newestInOutbox;
+  }
 
   /** The counts that would remain if the link were lost now. */
   get unconfirmed(): LossCounts {
     const counts = { ...this.unsent };
     add(counts, this.#inFlightCounts);
-    for (const report of this.#sent) add(counts, report);
+    for (const report of this.#reported) add(counts, report);
     return counts;
   }
 
   get isEmpty(): boolean {
-    return !this.isDue && this.unsent.unlisted + this.#sent.length + this.#inFlight.size === 0;
+    return !this.isDue && this.unsent.unlisted + this.#reported.length + this.#inFlight.size === 0;
   }
 
   get isDue(): boolean {
     return this.unsent.lost + this.unsent.inOutbox > 0;
   }
 
-  leaveToOutbox(id: Uint8Array): void {
-    this.unsent.inOutbox += 1;
+  add(kind: keyof LossCounts, count = 1): void {
+    this.#unsent[kind] += count;
+  }
+
+  /** @returns how many of the unsent losses it has taken */
+  take(kind: keyof LossCounts, most: number = Infinity): number {
+    const count = Math.min(most, this.#unsent[kind]);
+    this.#unsent[kind] -= count;
+    return count;
+  }
+
+  /** @param id the newest of the rumors */
+  leaveToOutbox(id: Uint8Array, count = 1): void {
+    this.add('inOutbox', count);
     this.#noteNewest(id);
   }
 
@@ -54,35 +81,34 @@ export class PeerLosses {
   /** The pal has asked for a rumor that the log lacks. */
   wanted(id: Uint8Array): void {
     const kind = this.#endFlight(keyOf(id, 0));
-    if (kind !== undefined) this.unsent[kind] += 1;
+    if (kind !== undefined) this.add(kind);
   }
 
   /** Notes that one of the unsent counts is sent, just before the record with this sequence number. */
   markSent(kind: keyof LossCounts, sequence: number): void {
-    let report = this.#sent.at(-1);
+    let report = this.#reported.at(-1);
     if (report?.sequence !== sequence) {
       report = { ...noLosses(), sequence };
-      this.#sent.push(report);
+      this.#reported.push(report);
     }
-    report[kind] += this.unsent[kind];
-    this.unsent[kind] = 0;
+    report[kind] += this.take(kind);
   }
 
   /** Whether no record has followed the last report, so that no Ack would confirm it. */
   endsWithReport(sent: number): boolean {
-    return this.#sent.length > 0 && this.#sent.at(-1)?.sequence === sent;
+    return this.#reported.length > 0 && this.#reported.at(-1)?.sequence === sent;
   }
 
   acknowledged(count: number): void {
     if (this.isEmpty) return;
-    this.#sent = this.#sent.filter(({ sequence }) => sequence >= count);
+    this.#reported = this.#reported.filter(({ sequence }) => sequence >= count);
     for (const [key, { sent }] of this.#inFlight) if (sent <= count) this.#endFlight(key);
   }
 
   /** Nothing that is in flight will be acknowledged. */
   interrupted(): void {
-    this.unsent = this.unconfirmed;
-    this.#sent = [];
+    Object.assign(this.#unsent, this.unconfirmed);
+    this.#reported = [];
     this.#inFlight.clear();
     this.#inFlightCounts = noLosses();
   }
@@ -95,8 +121,7 @@ export class PeerLosses {
   }
 
   #noteNewest(id: Uint8Array): void {
-    this.newestInOutbox ??= new Uint8Array(id.length);
-    this.newestInOutbox.set(id);
+    (this.#newestInOutbox ??= new Uint8Array(id.length)).set(id);
   }
 }
 

@@ -4,7 +4,8 @@
  * has named before it have arrived. It is unacknowledged meanwhile, and a crash or a lost link brings it again.
  * Sans-I/O.
  */
-import type { OpenOffer, Peer } from './peer.ts';
+import type { Peer } from './peer.ts';
+import type { OpenOffer } from './receive-window.ts';
 import type { Wanted } from './wanted-rumors.ts';
 
 /** How long a missing rumor holds up its sender's later ones (our choice: a relay's restart, or 1 MB on a bad link). */
@@ -102,13 +103,13 @@ export class ReorderBuffer {
   takeRequests(from: Peer): readonly OpenOffer[] {
     const queue = this.#queues.get(from);
     if (queue?.gap !== undefined) return [];
-    const asks = new Set(from.asks.splice(0).filter(({ number }) => number === undefined));
+    const asks = new Set(from.receiving.asks.splice(0).filter(({ number }) => number === undefined));
     const due: OpenOffer[] = [];
     // A lone sender may use the whole buffer.
     const windowBytes = this.#queues.size > 1 ? REQUEST_WINDOW_BYTES : MAX_EARLY_BYTES;
     let bytes = 0;
     for (const wanted of queue?.rumors.keys() ?? []) {
-      if (asks.delete(wanted)) (bytes < windowBytes ? due : from.asks).push(wanted);
+      if (asks.delete(wanted)) (bytes < windowBytes ? due : from.receiving.asks).push(wanted);
       if (wanted.number === undefined) bytes += Math.min(wanted.bytes, MAX_CLAIMED_BYTES);
     }
     // The rest have left the queue at a timeout.
@@ -123,7 +124,7 @@ export class ReorderBuffer {
       open.id = id;
       open.isOwed ||= isOwed;
     } else if (this.#port.hasUnreadOutbox(from)) {
-      from.wait(gap);
+      from.receiving.wait(gap);
       this.#queueOf(from).gap = gap;
     } else this.#reportIfUnfilled(from, gap);
   }

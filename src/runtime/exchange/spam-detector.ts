@@ -62,22 +62,25 @@ export class SpamDetector {
 
   /** Whether most of the peer's recent traffic is spam. Call it after each frame. */
   isUseless(peer: Peer): boolean {
-    const { received } = peer;
+    const { received } = peer.receiving;
     let sample = this.#samples.get(peer);
     // `received` starts from 0 with each subscription.
     if (sample === undefined || received < sample.received)
-      this.#samples.set(peer, (sample = { received: 0, countedFrom: received, brought: peer.heard + peer.copies }));
+      this.#samples.set(
+        peer,
+        (sample = { received: 0, countedFrom: received, brought: peer.counts.first + peer.counts.copies }),
+      );
     if (received - sample.received < SAMPLE_RECORDS) return false;
     sample.received = received;
     return this.#repeats(peer, sample) || this.#isMostlyRefused(peer);
   }
 
   #repeats(peer: Peer, sample: PeerSample): boolean {
-    const records = peer.received - sample.countedFrom;
+    const records = peer.receiving.received - sample.countedFrom;
     if (records < REPEATS) return false;
-    const brought = peer.heard + peer.copies;
+    const brought = peer.counts.first + peer.counts.copies;
     const news = brought - sample.brought;
-    sample.countedFrom = peer.received;
+    sample.countedFrom = peer.receiving.received;
     sample.brought = brought;
     return news < records * NEWS_SHARE;
   }

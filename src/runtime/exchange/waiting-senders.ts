@@ -67,8 +67,7 @@ export class WaitingSenders {
     }
     this.#savedTo = rumors.last;
     for (const [peer, last] of senders ?? []) {
-      if (peer.addedAfter > 0) entries.reassigned(peer.column, peer.addedAfter);
-      peer.addedAfter = 0;
+      entries.reassigned(peer.column, peer.takeAddedAfter());
       entries.sender(peer.id, peer.column, last);
     }
   }

@@ -35,6 +35,8 @@ export interface Wanted {
 }
 
 export class WantedRumors {
+  /** The peer has let a Want time out. Until this time, a rumor that it is asked for is also asked of a second one. */
+  readonly #unreliableUntilMs = new WeakMap<Peer, number>();
   readonly #byId = new Map<string, Wanted>();
   #dueMs = Infinity;
 
@@ -53,7 +55,7 @@ export class WantedRumors {
    */
   offered(from: Peer, offer: RumorFrameReader, hops: number): Wanted {
     const wanted = this.find(offer) ?? this.#add(offer);
-    from.wait(wanted);
+    from.receiving.wait(wanted);
     const before = wanted.offers.find((one) => one.from === from);
     if (before === undefined) wanted.offers.push({ from, hops });
     else before.hops = hops;
@@ -62,7 +64,9 @@ export class WantedRumors {
 
   /** Asks the next peer that has offered the rumor, unless a reliable one has been asked. */
   request(wanted: Wanted, nowMs: number): void {
-    const isAsked = wanted.offers.some((one, i) => i < wanted.next && nowMs >= one.from.unreliableUntilMs);
+    const isAsked = wanted.offers.some(
+      (one, i) => i < wanted.next && nowMs >= (this.#unreliableUntilMs.get(one.from) ?? 0),
+    );
     if (isAsked) this.#dueMs = Math.min(this.#dueMs, wanted.untilMs);
     else this.#askNext(wanted, nowMs);
   }
@@ -111,7 +115,8 @@ export class WantedRumors {
     for (const wanted of this.#byId.values()) {
       if (wanted.next === wanted.offers.length) continue;
       if (nowMs >= wanted.untilMs) {
-        for (const { from } of wanted.offers.slice(0, wanted.next)) from.unreliableUntilMs = nowMs + DISTRUST_MS;
+        for (const { from } of wanted.offers.slice(0, wanted.next))
+          this.#unreliableUntilMs.set(from, nowMs + DISTRUST_MS);
         this.#askNext(wanted, nowMs);
       }
       this.#dueMs = Math.min(this.#dueMs, wanted.untilMs);
@@ -141,6 +146,6 @@ export class WantedRumors {
     wanted.untilMs = nowMs + wantTimeoutMs(wanted.bytes);
     this.#dueMs = Math.min(this.#dueMs, wanted.untilMs);
     wanted.isRequested = true;
-    next.from.asks.push(wanted);
+    next.from.receiving.asks.push(wanted);
   }
 }

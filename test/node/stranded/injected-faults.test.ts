@@ -12,8 +12,8 @@ type Fault = (exchange: Exchange<never>, bob: Peer) => void;
 /** When each fault strikes: before or after Bob's subscription begins, or after it ends. */
 const FAULTS: readonly (readonly [string, 'returning' | 'returned' | 'left', Fault])[] = [
   ['his return ends the backlog', 'returning', (_, bob) => Object.assign(bob, { backlog: 'none' })],
-  ['his return moves the cursor', 'returning', ({ last }, bob) => (bob.cursor = last)],
-  ['the sender skips old rumors', 'returned', ({ last }, bob) => (bob.next = last + 1)],
+  ['his return moves the cursor', 'returning', ({ last }, bob) => Object.assign(bob, { cursor: last })],
+  ['the sender skips old rumors', 'returned', ({ last }, bob) => bob.lookedBefore(last + 1)],
   ['a lost link ends the backlog', 'left', (exchange, bob) => exchange.endDurableSubscription(bob)],
   ['a lost link changes the state of the backlog', 'left', (_, bob) => Object.assign(bob, { backlog: 'none' })],
 ];

@@ -13,7 +13,7 @@ test('a rumor whose Want crosses an Offer with more hops does not stay in flight
   bob.turn();
   // Bob has offered the rumor. Cat asks for it, and offers it with more hops before his next turn.
   cat.turn();
-  expect(bob.peerOf(cat).asked).toHaveLength(1);
+  expect(bob.peerOf(cat).sending.asked).toHaveLength(1);
   cat.publish(large, 5);
   settle(cat);
   settle(bob, cat);

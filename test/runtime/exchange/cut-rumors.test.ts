@@ -1,11 +1,12 @@
 import { expect, test } from '@jest/globals';
 import { CutRumors } from '../../../src/runtime/exchange/cut-rumors.ts';
-import { Peer } from '../../../src/runtime/exchange/peer.ts';
+import { PeerProgress } from '../../../src/runtime/exchange/peer.ts';
 
 test('rumors that left the log count at a cut, unless the subscriber has acknowledged anything since', () => {
-  const [rumors, bob] = [new CutRumors(), new Peer('bob', 0, 0)];
+  const [rumors, bob] = [new CutRumors(), new PeerProgress('bob', 0, 0)];
   rumors.abandoned(1, bob);
-  bob.acked += 1;
+  bob.sending.add();
+  bob.sending.release(1, () => undefined);
   for (const number of [2, 3]) rumors.abandoned(number, bob);
   expect(rumors.take()).toEqual([]);
   rumors.cut(bob, [4]);

@@ -53,7 +53,7 @@ describe('the way of a rumor', () => {
     ann.link(cat);
     settle(ann, bob, cat);
     ann.cut(cat);
-    ann.peerOf(bob).isStalled = true;
+    ann.peerOf(bob).sending.stall(true);
     ann.publish('wait');
     ann.turn();
     expect(peersOf(ann, 'wait')).toEqual(['bob waiting no-room', 'cat away']);

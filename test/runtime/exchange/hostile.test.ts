@@ -1,7 +1,7 @@
 /** A peer that breaks the protocol. It may cost its own link, and honest peers nothing. */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { MAX_IN_FLIGHT } from '../../../src/runtime/exchange/peer.ts';
+import { MAX_IN_FLIGHT } from '../../../src/runtime/exchange/send-window.ts';
 import { RumorFrameReader, RumorFrameWriter, OFFER, WANT } from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import { HALF_ID_BYTES } from '../../../src/base/ids.ts';
 import { settle, TestPeer } from './support/pair.ts';

@@ -20,7 +20,7 @@ test('a pushed line waits for an offered one, and is not sent again', () => {
   const [ann, bob] = offered();
   ann.publish('second');
   settle(ann, bob);
-  expect([heardBy(bob), ann.peerOf(bob).sent]).toEqual([['first', 'second'], 3]);
+  expect([heardBy(bob), ann.peerOf(bob).sending.sent]).toEqual([['first', 'second'], 3]);
 });
 
 test('a forwarder keeps the order of a line that it has requested and one that was pushed', () => {
@@ -50,7 +50,7 @@ test('early lines that exceed the buffer are requested again, and keep their ord
   ann.publish('short');
   settle(ann, bob);
   expect([heardBy(bob), bob.events]).toEqual([['first', ...lines, 'short'], []]);
-  expect(ann.peerOf(bob).sent).toBe(8 + 2);
+  expect(ann.peerOf(bob).sending.sent).toBe(8 + 2);
 });
 
 test('a line that never comes holds up only its own sender, for a minute, and then the app is told', () => {
@@ -118,7 +118,7 @@ test('behind a line that another peer is slow to bring, a large backlog is reque
   cat.restart();
   cat.link(bob);
   for (const one of [cat, bob, cat, bob, cat]) one.turn();
-  expect([bob.heard, cat.peerOf(bob).sent]).toEqual([[], 21 + 4]);
+  expect([bob.heard, cat.peerOf(bob).sending.sent]).toEqual([[], 21 + 4]);
   settle(ann, bob, cat);
-  expect([heardBy(bob), cat.peerOf(bob).sent]).toEqual([['first', ...lines], 21 + 20]);
+  expect([heardBy(bob), cat.peerOf(bob).sending.sent]).toEqual([['first', ...lines], 21 + 20]);
 });

@@ -52,7 +52,7 @@ test.each([0, 1])('a first answer that is retracted after %i turns is not sent, 
   if (turns > 0) ann.turn();
   ann.exchange.retract(idOf(long('over')));
   settle(ann, bob);
-  expect([bob.heard, ann.peerOf(bob).answerBytes]).toEqual([[long('current')], 0]);
+  expect([bob.heard, ann.peerOf(bob).sending.answers.bytes]).toEqual([[long('current')], 0]);
 });
 
 test("the link from the user's own device takes no hop, and a copy that comes back gains none", () => {

@@ -103,7 +103,7 @@ export class ObjectExchangeAdapter implements ObjectExchange {
   afterAcks(peer: PeerId, bytes: number, task: ObjectTask): void {
     const log = this.#log;
     const answer = (): void => {
-      const records = bytes === 0 ? (this.#exchange.known(peer)?.sent ?? 0) : 0;
+      const records = bytes === 0 ? (this.#exchange.known(peer)?.sending.sent ?? 0) : 0;
       if (log === this.#log) this.#acks.set(peer, { bytes, records, task, isNudged: false });
       this.#port.scheduleTurn();
     };
@@ -128,10 +128,10 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     for (const [id, waiting] of this.#acks) {
       const peer = this.#exchange.known(id);
       if (peer?.isSubscriber !== true) this.#acks.delete(id);
-      else if (peer.answerBytes <= waiting.bytes && peer.acked >= waiting.records) {
+      else if (peer.sending.answers.bytes <= waiting.bytes && peer.sending.acked >= waiting.records) {
         this.#acks.delete(id);
         this.later(waiting.task);
-      } else if (!waiting.isNudged && peer.answers.length === 0) {
+      } else if (!waiting.isNudged && peer.sending.answers.waiting.length === 0) {
         waiting.isNudged = true;
         this.#port.nudge(id);
       }

@@ -33,8 +33,8 @@ export class ShutdownAckBarrier {
   advance(): boolean {
     const waiting = [...this.#exchange.unacknowledged(this.#last).keys()];
     for (const peer of waiting) {
-      if (this.#nudged.get(peer) === peer.sent) continue;
-      this.#nudged.set(peer, peer.sent);
+      if (this.#nudged.get(peer) === peer.sending.sent) continue;
+      this.#nudged.set(peer, peer.sending.sent);
       this.#nudge(peer.id as PeerId);
     }
     return waiting.length === 0;
