@@ -45,7 +45,7 @@ const ARRAYS = [
   ['sizes', Int32Array, 1],
   ['source', Uint16Array, 1],
   ['reach', Uint8Array, 1],
-  ['hold', Uint8Array, 1],
+  ['forwarding', Uint8Array, 1],
 ] as const;
 
 /** The size in bytes of the checkpoint of a rumor table that has room for `capacity` rumors. */

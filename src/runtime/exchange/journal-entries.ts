@@ -246,9 +246,9 @@ export interface EntryReader {
   /**
    * @param at the offset of `record` in the part
    * @param source the sender's column plus 1, or 0 for this node
-   * @param stays whether the rumor is never forwarded
+   * @param isRefused whether the rumor is never forwarded
    */
-  rumor(record: Uint8Array, at: number, reach: number, source: number, stays: boolean): void;
+  rumor(record: Uint8Array, at: number, reach: number, source: number, isRefused: boolean): void;
   /** A rumor was withdrawn; its number stays empty. */
   skipped(): void;
   /** A Number entry: the next rumor's number and arrival time, and whether `tell` was `anybody` then. */

@@ -11,7 +11,7 @@
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Peer } from './peer.ts';
 import type { TopicPeers } from './topic-peers.ts';
-import { Hold, type RumorTable } from './rumor-table.ts';
+import { Forwarding, type RumorTable } from './rumor-table.ts';
 
 /**
  * A peer is checked each time it has sent this many records. It takes as many refused rumors to count as a spammer (our
@@ -99,7 +99,7 @@ export class SpamDetector {
       const slot = rumors.slotOf(number);
       if (slot < 0) continue;
       const hasIt = rumors.isReceivedFrom(slot, peer.column);
-      if (rumors.hold[slot] !== Hold.stays) {
+      if (rumors.forwarding[slot] !== Forwarding.never) {
         useful += hasIt ? 1 : 0;
         continue;
       }
