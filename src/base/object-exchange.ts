@@ -68,7 +68,7 @@ export interface ExchangeFor<Task> {
   retryDelivery(): boolean;
   later(task: Task): void;
   /** Sends no Ack until the pokes of the current event have left. */
-  holdAcks(): void;
+  pauseAcks(): void;
   /**
    * Waits for the current event's effects, then until at most `bytes` of a subscriber's answers are unacknowledged.
    * With 0, it also waits for the Acks of all other records so far.

@@ -74,7 +74,7 @@ export class ReorderBuffer {
   }
 
   /** Keeps a copy of an early record. @returns `false` if there is no room */
-  hold(from: Peer, wanted: Wanted, record: Uint8Array): boolean {
+  buffer(from: Peer, wanted: Wanted, record: Uint8Array): boolean {
     const queue = this.#queueOf(from);
     if (queue.rumors.get(wanted) !== undefined) return true;
     if (this.#bytes + record.length > MAX_EARLY_BYTES) return false;
@@ -84,7 +84,7 @@ export class ReorderBuffer {
     return true;
   }
 
-  isHolding(from: Peer): boolean {
+  isBuffering(from: Peer): boolean {
     return (this.#queues.get(from)?.earlyCount ?? 0) > 0;
   }
 

@@ -99,14 +99,14 @@ export class CatchUpReceiver {
       isLong: false,
       pages: this.takesPages ? 'asked' : undefined,
     });
-    if (this.isCrowded) this.#exchange.holdAcks();
+    if (this.isCrowded) this.#exchange.pauseAcks();
     return [this.#resume(src, round, bowl)];
   }
 
   /** The first call of a stranger is left out. The senders must hear of that before they get its Ack. */
   crowded(bowl: Bowl): readonly Effect[] {
     const saves = this.turnedDown('crowded');
-    this.#exchange.holdAcks();
+    this.#exchange.pauseAcks();
     return [...saves, ...[...this.#subscriptions].map(([peer, { round }]) => this.#resume(peer, round, bowl))];
   }
 

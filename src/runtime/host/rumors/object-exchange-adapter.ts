@@ -91,10 +91,10 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     return true;
   }
 
-  holdAcks(): void {
-    this.#exchange.ackHolds += 1;
+  pauseAcks(): void {
+    this.#exchange.ackPauses += 1;
     const answer = (): void => {
-      this.#exchange.ackHolds -= 1;
+      this.#exchange.ackPauses -= 1;
       this.#port.scheduleTurn();
     };
     this.#port.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer });

@@ -12,7 +12,7 @@ const UNCONDITIONAL: ReadonlySet<Fate> = new Set(['unacknowledged', 'unexplained
 export class StrandedReports {
   readonly #port: AgentRumorsPort;
   readonly #io: ExchangeIoAdapter;
-  readonly #toldStates = new Set<StrandedCode>();
+  readonly #reportedStates = new Set<StrandedCode>();
 
   constructor(port: AgentRumorsPort, io: ExchangeIoAdapter) {
     this.#port = port;
@@ -51,8 +51,8 @@ export class StrandedReports {
   #report(stranded: Stranded): void {
     const peer = stranded.peer as PeerId | undefined;
     const code = this.#codeOf(stranded.fate, peer);
-    const isRepeated = peer === undefined && this.#toldStates.has(code);
-    if (peer === undefined && STATES.has(code)) this.#toldStates.add(code);
+    const isRepeated = peer === undefined && this.#reportedStates.has(code);
+    if (peer === undefined && STATES.has(code)) this.#reportedStates.add(code);
     const event = strandedEvent(code, stranded.count, peer);
     this.#port.report({ type: 'event', event, ...(isRepeated && { only: 'problems' }) });
   }
