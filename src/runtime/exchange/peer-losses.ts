@@ -1,6 +1,6 @@
 /**
  * Counts the rumors that the log has dropped before one peer had them, until that peer is known to have the count.
- * Each such rumor is in exactly one of three states, and {@link PeerLosses.unconfirmed} is their sum:
+ * Each such rumor is in exactly one of three states, and {@link PeerLosses.total} is their sum:
  *
  *     state       entered by                          left by
  *     in flight   droppedInFlight                     acknowledged: it has arrived. wanted, interrupted: to unsent
@@ -38,7 +38,7 @@ export class PeerLosses {
   }
 
   /** The counts that would remain if the link were lost now. */
-  get unconfirmed(): LossCounts {
+  get total(): LossCounts {
     const counts = { ...this.unsent };
     add(counts, this.#inFlightCounts);
     for (const report of this.#reported) add(counts, report);
@@ -107,7 +107,7 @@ export class PeerLosses {
 
   /** Nothing that is in flight will be acknowledged. */
   interrupted(): void {
-    Object.assign(this.#unsent, this.unconfirmed);
+    Object.assign(this.#unsent, this.total);
     this.#reported = [];
     this.#inFlight.clear();
     this.#inFlightCounts = noLosses();

@@ -23,11 +23,11 @@ export class StrandedReports {
   flush(): boolean {
     const { fates, losses } = this.#io.exchange;
     // The log has lost the ids of these rumors, and some may have been versions of items.
-    if (losses.unheard > 0 && !this.#io.catchesUpAll) {
+    if (losses.stranded > 0 && !this.#io.catchesUpAll) {
       const fate = this.#io.offers.view === undefined ? 'evicted' : 'unacknowledged';
-      this.#report({ fate, peer: undefined, count: losses.unheard });
+      this.#report({ fate, peer: undefined, count: losses.stranded });
     }
-    losses.unheard = 0;
+    losses.stranded = 0;
     for (const [peer, count] of fates.cutRumors.take()) {
       const reason = 'its link broke, and no other peer has acknowledged them';
       const event = { name: 'undelivered', value: 'link-broke', peer: peer as PeerId, count, reason } as const;
@@ -41,7 +41,7 @@ export class StrandedReports {
   /** Reports the rumors that no friend and no relay has at the app's close. */
   closing(): void {
     const { exchange, outbox, catchesUpAll } = this.#io;
-    const count = catchesUpAll ? 0 : exchange.fates.unheardCount + (outbox?.unconfirmed ?? 0);
+    const count = catchesUpAll ? 0 : exchange.fates.unconfirmedCount + (outbox?.unconfirmed ?? 0);
     if (count === 0) return;
     const { keepsRumors, friends } = this.#port;
     const isHasty = exchange.fates.isRunUnsent && keepsRumors && !friends.isAlone() && !friends.hasBackedOff();
