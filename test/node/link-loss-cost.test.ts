@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../src/index.ts';
-import { TopicPeers } from '../../src/runtime/exchange/topic-peers.ts';
+import { PeerTable } from '../../src/runtime/exchange/peer-table.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
 
 const FRIENDS = 12;
@@ -16,7 +16,7 @@ test('the end of many links does not pass over the log for each pair of friends'
     await befriend(ann, friend);
   }
   await next(app.status$, ({ online }) => online.length === FRIENDS);
-  const passes = jest.spyOn(TopicPeers.prototype, 'unacknowledged');
+  const passes = jest.spyOn(PeerTable.prototype, 'unacknowledged');
   try {
     await ann.close();
     expect(passes.mock.calls.length).toBeLessThanOrEqual(5 * FRIENDS);

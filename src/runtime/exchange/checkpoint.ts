@@ -27,7 +27,7 @@ export interface Checkpoint {
   readonly offset: number;
 }
 
-/** The byte range in the journal that holds the entries which one topic wrote in one turn of the event loop. */
+/** The byte range in the journal that holds the entries which one app wrote in one turn of the event loop. */
 export interface Span {
   readonly position: number;
   readonly length: number;

@@ -1,10 +1,10 @@
 /**
- * Encodes and decodes a topic's entries in the journal (the write-ahead log). The entries of one turn are encoded into
+ * Encodes and decodes an app's entries in the journal (the write-ahead log). The entries of one turn are encoded into
  * one buffer, called a part. A rumor's entry has the same layout as on the wire, and stays in RAM inside that buffer.
- * So one copy of a rumor serves the journal, the topic's log of rumors, and every frame that forwards it.
+ * So one copy of a rumor serves the journal, the log of rumors, and every frame that forwards it.
  *
  * There are four main types of entry. A Rumor entry holds a new rumor. An Offer entry raises the remaining hops of a
- * known rumor, or retracts it with 0 hops. A Cursor entry saves a pal's position in the topic's log. A Number entry
+ * known rumor, or retracts it with 0 hops. A Cursor entry saves a pal's position in the log. A Number entry
  * states the sequence number of the next rumor in that log. Their fields, by byte offset:
  *
  *     0  u8   the type of entry
@@ -59,7 +59,7 @@ const NUMBER_AT = 8;
 const SECOND_BYTES = 4;
 const TIME_BYTES = SECOND_BYTES + 2;
 
-/** Write buffers start small for quiet topics, and double up to a size that holds a thousand small rumors. */
+/** Write buffers start small for quiet apps, and double up to a size that holds a thousand small rumors. */
 const FIRST_BUFFER_BYTES = 4 * 1024;
 const BUFFER_BYTES = 256 * 1024;
 const NOTHING = new Uint8Array(0);
@@ -239,7 +239,7 @@ export function checkpointIn(part: Uint8Array): Uint8Array {
 }
 
 /**
- * The visitor of {@link readEntries}, called once for each item that a topic has written to the journal, such as a
+ * The visitor of {@link readEntries}, called once for each item that an app has written to the journal, such as a
  * rumor or a pal's cursor.
  */
 export interface EntryReader {

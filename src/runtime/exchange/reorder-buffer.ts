@@ -12,7 +12,7 @@ import type { Wanted } from './wanted-rumors.ts';
 export const ORDER_WAIT_MS = 60_000;
 /** A peer is asked for at most this much beyond its first missing rumor (our choice: a TCP connection's buffer). */
 export const REQUEST_WINDOW_BYTES: number = 4 * 1024 * 1024;
-/** The most bytes of one topic that wait in RAM (our choice: three such windows, which the log takes in one turn). */
+/** The most bytes of one app that wait in RAM (our choice: three such windows, which the log takes in one turn). */
 export const MAX_EARLY_BYTES: number = 12 * 1024 * 1024;
 /** An Offer can claim any size, so one rumor counts as this much at most. */
 const MAX_CLAIMED_BYTES: number = REQUEST_WINDOW_BYTES / 4;

@@ -1,19 +1,19 @@
 /** Hides authors under proxy passing, by erasing from RAM which peers sent each rumor. Sans-I/O. */
 import type { RumorTable } from './rumor-table.ts';
-import type { TopicPeers } from './topic-peers.ts';
+import type { PeerTable } from './peer-table.ts';
 
 /** A rumor's senders are erased after one to two times this interval. */
 const INTERVAL_MS = 120_000;
 
 export class SenderEraser {
   readonly #rumors: RumorTable<unknown>;
-  readonly #peers: TopicPeers;
+  readonly #peers: PeerTable;
   /** The rumors up to this number have no senders. The next pass goes on to `#nextTo`. */
   #erasedTo = 0;
   #nextTo = 0;
   #nextAtMs = 0;
 
-  constructor(rumors: RumorTable<unknown>, peers: TopicPeers) {
+  constructor(rumors: RumorTable<unknown>, peers: PeerTable) {
     this.#rumors = rumors;
     this.#peers = peers;
   }

@@ -10,7 +10,7 @@
  */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Peer } from './peer.ts';
-import type { TopicPeers } from './topic-peers.ts';
+import type { PeerTable } from './peer-table.ts';
 import { Forwarding, type RumorTable } from './rumor-table.ts';
 
 /**
@@ -46,7 +46,7 @@ interface PeerSample {
 
 export class SpamDetector {
   readonly #rumors: RumorTable<unknown>;
-  readonly #peers: TopicPeers;
+  readonly #peers: PeerTable;
   readonly #samples = new WeakMap<Peer, PeerSample>();
   /**
    * The refused rumors of recent spammers, by number. If a second peer sends the same, they are probably from a newer
@@ -55,7 +55,7 @@ export class SpamDetector {
   readonly #refused = new Map<string, ReadonlySet<number>>();
   #isOutdated = false;
 
-  constructor(rumors: RumorTable<unknown>, peers: TopicPeers) {
+  constructor(rumors: RumorTable<unknown>, peers: PeerTable) {
     this.#rumors = rumors;
     this.#peers = peers;
   }

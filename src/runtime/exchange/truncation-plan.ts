@@ -1,10 +1,10 @@
 /**
- * One topic's part in a truncation of the journal: the rumors to copy forward, and whether the truncation must wait
+ * One app's part in a truncation of the journal: the rumors to copy forward, and whether the truncation must wait
  * for the outbox or the app. Running and closed apps follow the same plan. Sans-I/O.
  */
 import type { ConfirmedTime } from '../../base/confirmed-time.ts';
 import type { Exchange, RelayTerms } from './exchange.ts';
-import { OUTBOX } from './topic-peers.ts';
+import { OUTBOX } from './peer-table.ts';
 
 export interface TruncationTerms {
   /** The journal drops all before this position. */

@@ -6,7 +6,7 @@
  */
 import type { Peer } from './peer.ts';
 import type { RumorLog } from './rumor-log.ts';
-import type { TopicPeers } from './topic-peers.ts';
+import type { PeerTable } from './peer-table.ts';
 
 /** The rumors in a column, up to the number `last`, came from this peer. */
 export interface SavedSender {
@@ -17,13 +17,13 @@ export interface SavedSender {
 
 export class WaitingSenders {
   readonly #log: RumorLog<unknown>;
-  readonly #peers: TopicPeers;
+  readonly #peers: PeerTable;
   /** The peers that stay known until the app has passed this number. */
   readonly #kept = new Map<Peer, number>();
   /** The journal names the senders of the rumors up to this number. */
   #savedTo = 0;
 
-  constructor(log: RumorLog<unknown>, peers: TopicPeers) {
+  constructor(log: RumorLog<unknown>, peers: PeerTable) {
     this.#log = log;
     this.#peers = peers;
   }
@@ -72,7 +72,7 @@ export class WaitingSenders {
     }
   }
 
-  /** Call it before `TopicPeers.restored`. A later rumor in the column may be a stranger's, so then none is named. */
+  /** Call it before `PeerTable.restored`. A later rumor in the column may be a stranger's, so then none is named. */
   restore(senders: Iterable<SavedSender>, handed: number): void {
     const { source, numbers, last: newest } = this.#log.rumors;
     for (const { id, column, last } of senders) {

@@ -83,7 +83,7 @@ export class WantedRumors {
 
   /**
    * Stops requesting a missing rumor, because it has arrived or no peer has it any more.
-   * @param number the rumor's number in the topic's log; 0 if it did not arrive
+   * @param number the rumor's number in the log; 0 if it did not arrive
    */
   end(wanted: Wanted, number: number): void {
     wanted.number = number;

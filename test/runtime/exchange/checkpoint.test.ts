@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { checkpointBytes, decodeCheckpoint } from '../../../src/runtime/exchange/checkpoint.ts';
 import { checkpointIn } from '../../../src/runtime/exchange/journal-entries.ts';
-import { FRIEND } from '../../../src/runtime/exchange/topic-peers.ts';
+import { FRIEND } from '../../../src/runtime/exchange/peer-table.ts';
 import { metricsOf } from '../../../src/runtime/exchange/delivery-diagnostics.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { isCheckpoint } from './support/disk.ts';

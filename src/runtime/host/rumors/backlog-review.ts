@@ -1,7 +1,7 @@
 /** Applies the user's trust to an agent's backlogs, and tells their audit whom that trust entitles. I/O adapter. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Peer } from '../../exchange/peer.ts';
-import { OUTBOX } from '../../exchange/topic-peers.ts';
+import { OUTBOX } from '../../exchange/peer-table.ts';
 import type { Standing } from '../host-port.ts';
 import type { AgentRumorsPort, ExchangeIoAdapter } from './exchange-io-adapter.ts';
 

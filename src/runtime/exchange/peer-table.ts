@@ -1,5 +1,5 @@
 /**
- * The peers of one topic. Gives each peer an index (its column) in the rumor table's matrix of which peer has which
+ * The peers of one app. Gives each peer an index (its column) in the rumor table's matrix of which peer has which
  * rumor, and finds the rumors that peers are still missing. Sans-I/O.
  */
 import type { ConfirmedTime } from '../../base/confirmed-time.ts';
@@ -28,7 +28,7 @@ export interface PeoplePort {
   isOwn?(id: string): boolean;
 }
 
-export class TopicPeers {
+export class PeerTable {
   /** Whether a pal reads this node's outbox, and so finds its own gaps there. */
   readsOutbox: (id: string) => boolean = () => false;
   readonly #rumors: RumorTable<unknown>;
@@ -85,7 +85,7 @@ export class TopicPeers {
   }
 
   /**
-   * Restores a pal's cursor, its position in the topic's log of rumors, from a journal entry that is read at start-up.
+   * Restores a pal's cursor, its position in the log of rumors, from a journal entry that is read at start-up.
    * The lowest cursor since the backlog last ended is where it began.
    * @param number the cursor. -1 means that this node no longer retains rumors for the pal, so the pal is forgotten
    */
