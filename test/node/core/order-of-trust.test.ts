@@ -63,6 +63,18 @@ describe.each(Object.keys(EXCLUDE))('around %s', (change) => {
     await circle.pass(2_000);
     expect([bob.heard, cat.heard]).toEqual([[], ['warning']]);
   });
+
+  test('a goodbye arrives although its handler returns a line, which waits for the change', async () => {
+    const handle = () => {
+      void ann.app.publish('line', 'goodbye');
+      void EXCLUDE[change]!(ann, bob);
+      return marks.invent('line', 'warning');
+    };
+    const { circle, ann, bob, cat }: Scene = await starOf({ tell: FAMILY, form: 'agent', handle });
+    await bob.say('spam');
+    await circle.pass(2_000);
+    expect([bob.heard, cat.heard]).toEqual([['goodbye'], ['goodbye', 'warning']]);
+  });
 });
 
 test('a line for a label leaves out a friend who has just lost it, and reaches one who has just got it', async () => {

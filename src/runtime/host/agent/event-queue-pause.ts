@@ -6,6 +6,8 @@ import type { Clock } from '../../../base/clock.ts';
 
 /** Callbacks for a pause that does not end normally. `late` is called on timeout. */
 export interface PauseEnd {
+  /** See {@link EventQueuePause.yields}. */
+  readonly yields?: boolean;
   late(): void;
   /** The agent stopped or restarted during the pause. */
   abandoned(why: Error): void;
@@ -21,6 +23,11 @@ export class EventQueuePause {
 
   get isActive(): boolean {
     return this.#current !== undefined;
+  }
+
+  /** Whether a publication that precedes a change of trust may pass, which runs no handler of the agent. */
+  get yields(): boolean {
+    return this.#current?.end.yields === true;
   }
 
   /** @returns a function that ends the pause and calls `act`, or does nothing if the pause is already over */
