@@ -88,6 +88,16 @@ describe('a burst of events on a slow computer', () => {
     expect([lost, closeMs > 6_000]).toEqual([0, true]);
   });
 
+  test('is saved under `pass`, where each event queues a further one', async () => {
+    const { circle, ann } = await circleOf('ann-bob', {
+      all: { pass: true },
+      ann: { form: 'agent', marks: { line: { schema: (data: unknown) => (circle.clock.advance(10), String(data)) } } },
+    });
+    const calls = Promise.all(lines(1_000).map((line) => ann.app.publish('line', line)));
+    await ann.close();
+    expect(await calls).toHaveLength(1_000);
+  });
+
   test('is counted once the close has had its further 30 s', async () => {
     const { lost, closeMs } = await closeAfter(9_000);
     expect(lost).toBeGreaterThan(0);
