@@ -110,6 +110,14 @@ describe('a burst of events on a slow computer', () => {
   });
 });
 
+test("a write that fails after the app's streams have ended is printed", async () => {
+  const { circle, ann } = await circleOf('ann-bob', { ann: { limits: { closeTimeoutMs: 50, handlerTimeoutMs: 50 } } });
+  ann.disk.beforeWrite = () => circle.nap(2_000).then(() => Promise.reject(new Error('full')));
+  ann.send('last');
+  await ann.close();
+  expect(printed.filter((line) => line.includes('store-failed'))).toHaveLength(1);
+});
+
 test('a stop during a slow write saves the last event together with its message', async () => {
   const agent = { ...keys, onPoke: () => [save('said', true), marks.invent('line', 'second')] };
   const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent' }, ann: { agent } });
