@@ -74,6 +74,24 @@ describe("a block covers Bob's unsigned lines that wait behind a slow handler", 
     await expectDropped(scene);
   });
 
+  test('after a kill, if he only follows her, and her agent has yet to drop him', async () => {
+    const handle = (text: string) => (text === 'first' ? scene.circle.nap(20_000) : undefined);
+    const scene: Scene = await circleOf('bob>cat ann-cat', {
+      all: { form: 'agent' },
+      bob: { tell: 'targets' },
+      cat: { handle, hear: 'pals' },
+    });
+    const { circle, ann, bob, cat } = scene;
+    await bob.say(['first', ...lines(4)]);
+    await circle.pass(1_000);
+    await ann.say('last');
+    await circle.until(cat.node.pals.block(bob.id));
+    await circle.pass(1_000);
+    await cat.kill();
+    await cat.start();
+    await expectDropped(scene);
+  });
+
   test('if `tell` has left him out, and Cat blocks him after two restarts', async () => {
     const scene = await waitingAtCat({ tell: { label: 'nobody' } });
     const { circle, bob, cat } = scene;
