@@ -1,6 +1,6 @@
 /** An operator that keeps the order, and emits some messages at once and others later. */
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { concatMap, merge, of, Subject, type Observable } from 'rxjs';
+import { concatMap, merge, mergeMap, of, Subject, type Observable } from 'rxjs';
 import { defineMarks, save, type Bowl } from '../../../src/index.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { circleOf, lines, printed, type Scene } from './circle.ts';
@@ -74,6 +74,17 @@ test('a message that `outgoing` makes up after a block overtakes no earlier call
 });
 
 describe('after a failed write', () => {
+  test('the queued output of `outgoing` is dropped if its call has rejected', async () => {
+    const outgoing = mergeMap((one: Message) => (one.data === 'late' ? Promise.resolve(one) : [one]));
+    const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent' }, ann: { outgoing } });
+    ann.disk.isFull = true;
+    const calls = Promise.allSettled(['first', 'late'].map((line) => ann.app.publish('line', line)));
+    expect(await circle.until(calls)).toMatchObject([{ status: 'rejected' }, { status: 'rejected' }]);
+    ann.disk.isFull = false;
+    await circle.pass(20_000);
+    expect(bob.heard).toEqual([]);
+  });
+
   async function savedAfterFailure(change: (one: Message) => Message) {
     const handle = (text: string, { saved }: Bowl) =>
       save('lines', [...((saved.get('lines') ?? []) as string[]), text]);
