@@ -1,6 +1,25 @@
 /**
  * Tells an app's own events from the received ones that its target hands back. Publishing those again would loop, since
- * each publication is a new message. Sans-I/O.
+ * each publication is a new message. A delivery has one of three states, and is matched by value at most once:
+ *
+ *     current    its listeners run        to `over` at its echo. Otherwise to `pending`, or `over` if `echoes` is false
+ *     pending    it may still come back   to `over` at an equal event, after `ECHO_MS`, or beyond `MAX_PENDING`
+ *     over
+ *
+ * `#compare` gives the verdict of the first rule that fits an event:
+ *
+ * 1. It has a delivery's token: an echo, in any state. If rule 3 has taken an equal event for that echo, own, once.
+ * 2. `echoes` is false: own.
+ * 3. It equals the current delivery: an echo.
+ * 4. `echoes` is true, and it has the very data of a pending delivery: an echo.
+ * 5. It equals no pending delivery: own.
+ * 6. `echoes` is true: an echo. But a target counts as a socket, which hands nothing back, while it has never echoed
+ *    and has kept a delivery for over `FIRST_ECHO_MS`.
+ * 7. It has the id or the very data of an equal pending delivery: an echo.
+ * 8. Otherwise own, and the oldest equal delivery is over. Beyond `MAX_REPEATS` such events in a row, a loop.
+ *
+ * With `promisesEchoes`, `judge` also ends a loop of changed events: it counts the own events that directly follow a
+ * delivery of their mark, since that mark's last echo. Invariant: `#byKey` indexes exactly `#pending`. Sans-I/O.
  */
 import type { Message } from '../intercept/operator-types.ts';
 
@@ -45,6 +64,7 @@ export class EchoGuard {
   /** By mark, since its last echo: how often an own event followed a delivery, and whether a delivery came last. */
   readonly #unechoed: Map<string, { count: number; isDelivered: boolean }> | undefined;
   #hasEchoed = false;
+  /** A pending delivery has expired, or was dropped for lack of room. `#hasOverflowed` is the latter alone. */
   #hasKept = false;
   #hasOverflowed = false;
 
@@ -55,7 +75,8 @@ export class EchoGuard {
    */
   constructor(echoes: boolean | undefined, keyOf: (event: Message) => string, promisesEchoes: boolean = false) {
     this.#unechoed = promisesEchoes ? new Map() : undefined;
-    [this.#echoes, this.#keyOf] = [echoes, keyOf];
+    this.#echoes = echoes;
+    this.#keyOf = keyOf;
   }
 
   /** Whether the listeners of a delivery are running, and it may still come back. */
@@ -85,7 +106,8 @@ export class EchoGuard {
     const verdict = this.#compare(event, token, nowMs);
     const run = this.#unechoed?.get(event.mark);
     if (verdict !== 'own' || run?.isDelivered !== true) return verdict;
-    [run.count, run.isDelivered] = [(run.count + 1) % (MAX_REPEATS_IF_KEPT + 1), false];
+    run.count = (run.count + 1) % (MAX_REPEATS_IF_KEPT + 1);
+    run.isDelivered = false;
     return run.count === 0 ? 'loop' : 'own';
   }
 
@@ -120,7 +142,8 @@ export class EchoGuard {
     const same = this.#echoes === true ? this.#byData.get(event.data as object) : undefined;
     if (same?.event.mark === event.mark && this.#pending.has(same)) return this.#echo(same);
     const key = this.#keyOf(event);
-    const [[oldest], equal] = [this.#pending, this.#byKey.get(key) ?? []];
+    const [oldest] = this.#pending;
+    const equal = this.#byKey.get(key) ?? [];
     const [first] = equal;
     const count = (this.#repeats.get(key)?.count ?? 0) + 1;
     this.#repeats.delete(key);
