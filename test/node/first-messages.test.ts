@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { firstValueFrom, type Observable } from 'rxjs';
 import { defineMarks, withGossip, type Agent, type HearsayNode } from '../../src/index.ts';
-import { BACKLOG_MS } from '../../src/base/util/unread-queue.ts';
+import { BACKLOG_MS } from '../../src/base/unread-buffer.ts';
 import { liveOf } from '../../src/node/received-backlog.ts';
 import { befriend } from '../support/nodes.ts';
 import { row } from '../wrapper/events/rooms.ts';

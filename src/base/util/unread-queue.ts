@@ -2,9 +2,6 @@
 import type { NodeLimits } from '../limits.ts';
 import { isBytes } from './is-bytes.ts';
 
-/** After `node.run`, unread messages wait this long for their first reader (our choice: a slow first render). */
-export const BACKLOG_MS = 30_000;
-
 export type UnreadLimits = Pick<NodeLimits, 'maxUnread' | 'maxUnreadBytes'>;
 
 export class UnreadQueue<Message> {
