@@ -74,6 +74,16 @@ describe("a block covers Bob's unsigned lines that wait behind a slow handler", 
     await expectDropped(scene);
   });
 
+  test('after the write of their deliveries has failed, if Cat has dropped him', async () => {
+    const { circle, bob, cat } = await waitingAtCat();
+    await circle.until(cat.node.pals.part(bob.id));
+    await circle.until(cat.node.pals.block(bob.id));
+    await circle.pass(5_000);
+    cat.disk.beforeWrite = () => circle.nap(10).then(() => (cat.disk.isFull = cat.named('store-failed').length === 0));
+    await circle.pass(60_000);
+    expect([new Set(cat.heard), cat.named('store-failed').length > 0]).toEqual([new Set(['first', 'last']), true]);
+  });
+
   test('after a kill, if he only follows her, and her agent has yet to drop him', async () => {
     const handle = (text: string) => (text === 'first' ? scene.circle.nap(20_000) : undefined);
     const scene: Scene = await circleOf('bob>cat ann-cat', {
