@@ -19,6 +19,9 @@ export class ShutdownDrain {
   readonly #timeoutMs: number;
   readonly #nudge: (peer: PeerId) => void;
   #overtimeMs = 0;
+  /** The ends of the waits in progress. */
+  readonly #waits = new Set<() => void>();
+  #isExpired = false;
 
   /**
    * @param timeoutMs the bound on each wait
@@ -31,15 +34,30 @@ export class ShutdownDrain {
     this.#nudge = nudge;
   }
 
+  /** Ends all waits, also later ones. */
+  expire(): void {
+    this.#isExpired = true;
+    for (const end of this.#waits) end();
+  }
+
+  /** @param begin starts a wait, and returns the function that cancels its timer */
+  #wait(begin: (end: () => void) => () => void, wait: Wait): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        cancel();
+        this.#waits.delete(end);
+        resolve();
+      };
+      const cancel = begin(end);
+      this.#waits.add(end);
+      wait(end);
+      if (this.#isExpired) end();
+    });
+  }
+
   /** Waits until `wait` calls back, or the timeout and `extraMs` have passed. */
   atMost(wait: Wait, extraMs = 0): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#clock.after(this.#timeoutMs + extraMs, resolve);
-      wait(() => {
-        cancel();
-        resolve();
-      });
-    });
+    return this.#wait((end) => this.#clock.after(this.#timeoutMs + extraMs, end), wait);
   }
 
   /** Lets the calls of {@link whileShrinking} outlast the timeout by this much in all. */
@@ -49,22 +67,19 @@ export class ShutdownDrain {
 
   /** Like {@link atMost}, but waits again each time that the agents' queues have shrunk, and are not empty. */
   whileShrinking(wait: Wait, extraMs = 0): Promise<void> {
-    return new Promise((resolve) => {
+    return this.#wait((end) => {
       let before = this.#host.queued;
       const check = (): void => {
         const left = this.#host.queued;
         const delayMs = Math.min(this.#timeoutMs, this.#overtimeMs);
-        if (left === 0 || left >= before || delayMs === 0) return resolve();
+        if (left === 0 || left >= before || delayMs === 0) return end();
         before = left;
         this.#overtimeMs -= delayMs;
         cancel = this.#clock.after(delayMs, check);
       };
       let cancel = this.#clock.after(this.#timeoutMs + extraMs, check);
-      wait(() => {
-        cancel();
-        resolve();
-      });
-    });
+      return () => cancel();
+    }, wait);
   }
 
   /**

@@ -32,9 +32,9 @@ const PAGE = `
     opening: () => withGossip({ onInit: () => ((globalThis.inits += 1), configure({ tell: 'anybody' })) }, { marks }),
   };
   console.warn = (text) => printed.push(text);
-  Object.assign(globalThis, { chat, rxjs, reports: [], printed: [], inits: 0 });
+  Object.assign(globalThis, { chat, rxjs, reports: [], printed: [], inits: 0, options: { name: 'Ann' } });
   globalThis.run = (dir, form, name = 'chat') => {
-    globalThis.tab = tabNode({ dir, name: 'Ann' });
+    globalThis.tab = tabNode({ dir, ...options });
     globalThis.app = tab.run(name, FORMS[form]());
     app.events$.subscribe(({ name, value, count }) => reports.push({ name, value, count }));
     return app.ready;
@@ -49,6 +49,8 @@ export interface ChatPage {
   readonly app: TabGossipApp;
   readonly reports: Pick<AgentEvent, 'name' | 'value' | 'count'>[];
   readonly printed: string[];
+  /** Those of the next node. */
+  readonly options: object;
   readonly run: (dir: string, form: Form, name?: string) => Promise<void>;
 }
 declare const { tab, app, run, reports }: ChatPage;

@@ -4,7 +4,10 @@ import { address, friendOf, inChromium, openPage, reportsOf, start, type ChatPag
 import type { Tab } from '../../browser/chromium.ts';
 
 // In the page.
-declare const { chat, app }: ChatPage;
+declare const { chat, app, printed, options }: ChatPage;
+declare const document: EventTarget;
+declare const dispatchEvent: (event: object) => boolean;
+declare const PageTransitionEvent: new (type: string, options: object) => object;
 declare const addEventListener: (type: string, listener: () => void) => void;
 declare const IDBTransaction: { readonly prototype: { commit(): void; abort(): void } };
 
@@ -79,6 +82,24 @@ inChromium('a page that ends', () => {
     await page.reload();
     await start(page, 'handlers');
     expect(await bob.linesFrom(page)).toEqual(['draft']);
+  });
+
+  test('into the back/forward cache sends its line once after its return, and reports nothing', async () => {
+    const page = await openPage();
+    // Without the end of its waits, the close of the first node would outlast the test.
+    await page.run(() => Object.assign(options, { limits: { closeTimeoutMs: 3_600_000 } }));
+    await start(page, 'handlers');
+    const bob = await friendOf(page);
+    await page.run(() => {
+      const turn = (type: string): unknown => dispatchEvent(new PageTransitionEvent(type, { persisted: true }));
+      addEventListener('pagehide', () => chat.send('event'));
+      addEventListener('pagehide', () => void app.publish('line', 'call'));
+      turn('pagehide');
+      for (const type of ['freeze', 'resume']) document.dispatchEvent(new Event(type));
+      turn('pageshow');
+    });
+    expect(await bob.linesFrom(page)).toEqual(['event', 'call']);
+    expect([await reportsOf(page), await page.run(() => printed)]).toEqual([[], []]);
   });
 
   test('hands back at the next start what `outgoing` does not give up', async () => {
