@@ -128,7 +128,8 @@ export class ShutdownDrain {
   /** Completes the apps' Observables, once they have told of the deliveries that wait for the disk. */
   async endStreams(apps: readonly RunningApp[]): Promise<void> {
     const deliveries = apps.flatMap((app) => app.endDeliveries() ?? []);
-    if (deliveries.length > 0) await this.atMost((done) => void Promise.all(deliveries).then(done));
+    // A timeout would only lose them, since the store's close waits for the same write.
+    if (deliveries.length > 0) await Promise.all(deliveries);
     for (const app of apps) app.endStreams();
   }
 

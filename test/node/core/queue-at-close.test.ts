@@ -118,6 +118,21 @@ test("a write that fails after the app's streams have ended is printed", async (
   expect(printed.filter((line) => line.includes('store-failed'))).toHaveLength(1);
 });
 
+test('`received$` has the messages whose deliveries take longer to write than `closeTimeoutMs`', async () => {
+  const { circle, ann, bob } = await circleOf('ann-bob', {
+    all: { form: 'bare' },
+    bob: { limits: { closeTimeoutMs: 50 } },
+  });
+  bob.disk.beforeWrite = () => circle.nap(1_000);
+  await ann.say(lines(3));
+  await circle.pass(1_500);
+  await bob.close();
+  bob.disk.beforeWrite = undefined;
+  await bob.start();
+  await circle.pass(20_000);
+  expect(bob.heard).toEqual(lines(3));
+});
+
 test('a stop during a slow write saves the last event together with its message', async () => {
   const agent = { ...keys, onPoke: () => [save('said', true), marks.invent('line', 'second')] };
   const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent' }, ann: { agent } });
