@@ -22,11 +22,11 @@ class Level {
   }
 
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    return Promise.resolve(this.#read(textOf(key)));
+    return this.#disk.read(this.#process, () => this.#read(textOf(key)));
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    return Promise.resolve(keys.map((key) => this.#read(textOf(key))));
+    return this.#disk.read(this.#process, () => keys.map((key) => this.#read(textOf(key))));
   }
 
   batch(operations: readonly Operation[]): Promise<void> {
@@ -50,11 +50,23 @@ class Level {
   }
 
   iterator(range: Range): object {
-    return iteratorOver(this.#keysIn(range).map((key) => [Buffer.from(key, 'latin1'), this.#read(key)]));
+    return this.#iteratorOver(this.#keysIn(range).map((key) => [Buffer.from(key, 'latin1'), this.#read(key)]));
   }
 
   keys(range: Range): object {
-    return iteratorOver(this.#keysIn(range).map((key) => Buffer.from(key, 'latin1')));
+    return this.#iteratorOver(this.#keysIn(range).map((key) => Buffer.from(key, 'latin1')));
+  }
+
+  #iteratorOver(items: unknown[]): object {
+    const nextv = (count: number) => this.#disk.read(this.#process, () => items.splice(0, count));
+    return {
+      nextv,
+      all: () => nextv(Infinity),
+      close: () => Promise.resolve(),
+      async *[Symbol.asyncIterator]() {
+        yield* await nextv(Infinity);
+      },
+    };
   }
 
   #read(key: string): Uint8Array | undefined {
@@ -69,17 +81,6 @@ class Level {
     const keys = [...this.#disk.entries.keys()].filter((key) => isAbove(key) && isBelow(key)).sort();
     return (reverse ? keys.reverse() : keys).slice(0, limit);
   }
-}
-
-function iteratorOver(items: unknown[]): object {
-  return {
-    nextv: (count: number) => Promise.resolve(items.splice(0, count)),
-    all: () => Promise.resolve(items.splice(0)),
-    close: () => Promise.resolve(),
-    async *[Symbol.asyncIterator]() {
-      yield* items;
-    },
-  };
 }
 
 export function openDir(dir: string): Promise<DatabaseHandle> {

@@ -23,13 +23,17 @@ export class Disk {
   crash: { writesLeft: number; readonly isWritten: boolean; kill(): void } | undefined;
   /** The write at which this reaches 0 fails, and the next one works again. */
   writesToFailure = Infinity;
+  /** The same for reads. */
+  readsToFailure = Infinity;
   hasFailedOnce = false;
+  failedReads = 0;
   /** How often a write has failed after one that had worked. */
   outages = 0;
   /** How long a write takes. A process that is killed meanwhile writes nothing. */
   writeMs = 0;
   /** Runs ahead of each write of a living process. */
   beforeWrite: () => void = () => undefined;
+  beforeRead: () => void = () => undefined;
   /** Sees each value that goes to the database. */
   onWrite: (value: Uint8Array) => void = () => undefined;
 
@@ -42,12 +46,27 @@ export class Disk {
   }
 
   get mayFail(): boolean {
-    return this.isFull || this.hasFailedOnce || this.writesToFailure < Infinity;
+    return (
+      this.isFull ||
+      this.hasFailedOnce ||
+      this.outages > 0 ||
+      Math.min(this.writesToFailure, this.readsToFailure) < Infinity
+    );
   }
 
   /** Whether a value in the database contains this. */
   has(part: Buffer | string): boolean {
     return [...this.entries.values()].some((value) => value.includes(part));
+  }
+
+  read<T>(process: number, value: () => T): Promise<T> {
+    if (process !== this.process) return Promise.resolve(value());
+    this.beforeRead();
+    this.readsToFailure -= 1;
+    if (this.readsToFailure !== 0) return Promise.resolve(value());
+    this.hasFailedOnce = true;
+    this.failedReads += 1;
+    return Promise.reject(Object.assign(new Error('Input/output error'), { code: 'EIO' }));
   }
 
   /** @param needsRoom `false` for a change that only deletes */

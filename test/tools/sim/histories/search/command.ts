@@ -17,7 +17,7 @@ import type { Result } from './worker.ts';
 const USAGE = `Usage: npm run search -- [options]
   --seeds 1-100,7     the histories to run (default 1-100)
   --core              draws only the core, and all of it
-  --sweep             fails each write of the core's stories, in place of seeds
+  --sweep             fails each read and write of the core's stories, in place of seeds
   --reach             searches whole nodes on a simulated IP network, with options of its own
   --history <file>    runs a history as it was printed
   --without <rows>    draws none of these settings, bounds, steps or manners
@@ -50,7 +50,7 @@ const mayShow = (history: History, mutant = ''): boolean =>
 async function sweptHistories(pool: SearchPool, mutants: readonly string[]): Promise<readonly History[]> {
   const histories: History[] = [];
   for (const story of Object.values(STORIES).filter((one) => mayShow(one, mutants[0])))
-    histories.push(story, ...faultsOf(story, (await pool.run({ ...story, mutants })).writes));
+    histories.push(story, ...faultsOf(story, (await pool.run({ ...story, mutants })).diskCounts));
   return histories;
 }
 

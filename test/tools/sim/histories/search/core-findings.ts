@@ -2,20 +2,20 @@
 import type { History, Person, Step } from './history.ts';
 import type { PromiseName } from './model/ledger.ts';
 
-const found = (promise: PromiseName, settings: History['settings'], ...steps: readonly Step[]) => ({
+export const found = (promise: PromiseName, settings: History['settings'], ...steps: readonly Step[]) => ({
   promise,
   seed: 1,
   settings: { core: true as const, noOutbox: true as const, ...settings },
   steps,
 });
-const at = (by: Person, action: Step['do'], more?: Partial<Step>): Step => ({
+export const at = (by: Person, action: Step['do'], more?: Partial<Step>): Step => ({
   do: action,
   by,
   hasty: true,
   stays: true,
   ...more,
 });
-const leaves = (by: Person): Step => ({ do: 'visit', by, hasty: true, briefMs: 1 });
+export const leaves = (by: Person): Step => ({ do: 'visit', by, hasty: true, briefMs: 1 });
 
 const BURST = at('Ann', 'say', { atOnce: 4, briefMs: 300 });
 const ARCHIVE = { byContent: true, hops: 1, formOfBob: 'offering' } as const;

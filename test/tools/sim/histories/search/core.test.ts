@@ -18,10 +18,10 @@ test.each(SEEDS)('history %i of the core keeps every promise', async (seed) => {
 });
 
 test.each(Object.entries(STORIES))(
-  'every promise holds at each failed write and each kill, if %s',
+  'every promise holds at each failed read, each failed write and each kill, if %s',
   async (_, story) => {
-    const { writes, duties } = await runOrShrink(pool, story);
-    const histories = faultsOf(story, writes);
+    const { diskCounts, duties } = await runOrShrink(pool, story);
+    const histories = faultsOf(story, diskCounts);
     const failures: string[] = [];
     for (const history of histories) {
       const { violation, features } = await pool.run(history);

@@ -11,10 +11,11 @@ import {
   OVERFLOW,
   PEOPLE,
   REACTIONS,
+  SCENES,
   SECOND_THOUGHTS,
   TRAITS,
 } from './tables/core.ts';
-import { STEPS, type StepName } from './tables/steps.ts';
+import { KINDS } from './tables/steps.ts';
 
 const CASTS: readonly (readonly Person[])[] = [
   ['Ann', 'Bob', 'Cat', 'Dan'],
@@ -55,29 +56,41 @@ export function drawCore(seed: number): History {
   manners.push({ name: 'stays', values: [true], percent: pick([50, 75, 90]) });
   const cast = pick(CASTS);
 
-  function argsOf(name: StepName): object {
+  function argsOf(name: Step['do']): object {
     const args: object = Reflect.get(CORE_STEPS, name) ?? {};
     return Object.fromEntries(Object.entries(args).map(([field, values]) => [field, pick(values)]));
   }
 
   function stepOf(given: Outline): Step {
     const fields: Record<string, unknown> = { do: given.do, by: pick(cast), ...argsOf(given.do) };
-    for (const { name, values, percent } of STEPS[given.do].needs === 'nothing' ? [] : manners)
+    for (const { name, values, percent } of KINDS[given.do].needs === 'nothing' ? [] : manners)
       if (chance(percent) && (name !== 'burst' || given.do !== 'otherApp')) fields[name] = pick(values);
     return { ...fields, ...given } as Step;
   }
 
   const faults = several(pick([1, 2, 3, 4]), FAULTS);
-  const kinds = several<readonly StepName[]>(pick([6, 9, 12]), [['say'], ['say'], faults, faults, ['visit']]);
+  const kinds = several<readonly Step['do'][]>(pick([5, 7, 10]), [['say'], ['say'], faults, faults, ['visit']]);
   const steps = kinds.map((some) => stepOf({ do: pick(some) }));
   for (const scene of several(pick([0, 1, 1, 2]), INTERRUPTIONS)) {
     const reader = pick(PEOPLE.slice(0, settings['open'] ? 4 : 3));
     const writer = pick(PEOPLE.slice(0, 3).filter((person) => person !== reader));
     for (const [name, value] of Object.entries(pick(scene.traits))) settings[`${name}Of${reader}`] = value;
     const say = { do: 'say', by: writer, count: 6, stays: true, ...(chance(30) && { extra: true as const }) } as const;
-    const act = { by: reader, ...pick(REACTIONS), ...(chance(70) && { whom: chance(50) ? writer : 'Bob' }) } as const;
-    const outlines = scene.steps(say, act, pick([300, 1_500, 2_500]));
+    const roles = { by: reader, ...(chance(70) && { whom: chance(50) ? writer : 'Bob' }) } as const;
+    const [first, ...others] = pick(REACTIONS);
+    const acts = [{ ...first, ...roles }, ...others.map((other) => ({ ...other, ...roles }))] as const;
+    const outlines = scene.steps(say, acts, pick([300, 1_500, 2_500]));
     steps.splice(random.below(steps.length + 1), 0, ...outlines.map((one) => ({ ...argsOf(one.do), ...one })));
+  }
+  for (const scene of several(pick([1, 1, 2]), SCENES)) {
+    const lead = pick(PEOPLE.slice(0, 3));
+    Object.assign(settings, scene.settings);
+    for (const [name, value] of Object.entries(pick(scene.traits))) settings[`${name}Of${lead}`] = value;
+    const outlines = scene.steps(lead, lead === 'Bob' ? 'Ann' : 'Bob');
+    // At most the last step has drawn manners, so that the others are sure to prepare it.
+    const disturbed = chance(50) ? outlines.at(-1) : undefined;
+    const drawn = outlines.map((one) => (one === disturbed ? stepOf(one) : ({ ...argsOf(one.do), ...one } as Step)));
+    steps.splice(random.below(steps.length + 1), 0, ...drawn);
   }
   if (chance(35)) {
     const haste = { by: pick(cast), whom: pick(PEOPLE), burst: pick([6, 12]), stays: true } as const;

@@ -8,7 +8,7 @@ import { BOUNDS, RARE_BOUNDS, type Bound } from './tables/bounds.ts';
 import { canMeet, UNUSUAL } from './tables/features.ts';
 import { MANNERS } from './tables/manners.ts';
 import { LAST_SETTINGS, SETTINGS } from './tables/settings.ts';
-import { STEPS, type StepName } from './tables/steps.ts';
+import { KINDS, STEPS, type StepName } from './tables/steps.ts';
 
 type Row = Pick<Choice, 'values'> & Partial<Choice & Pick<Bound, 'load' | 'sureLoad' | 'turn'>>;
 
@@ -62,7 +62,7 @@ export function draw(seed: number, leftOut: readonly string[] = []): History {
   const cast = pick(CASTS);
 
   function stepOf(given: Outline): Step {
-    const { args = {}, needs } = STEPS[given.do];
+    const { args = {}, needs } = KINDS[given.do];
     const fields: Record<string, unknown> = { do: given.do, by: undefined, device: random.below(2) };
     for (const [name, values] of Object.entries<readonly unknown[]>(args)) fields[name] = pick(values);
     for (const { name, values, percent } of needs === 'nothing' ? [] : manners)
@@ -82,7 +82,7 @@ export function draw(seed: number, leftOut: readonly string[] = []): History {
 }
 
 const isCrowded = (seed: number): boolean => seed % CROWDED.every === 0 && !isPlain(seed);
-const turnOf = (load: readonly Outline[]): number => Math.max(0, ...load.map((step) => STEPS[step.do].turn ?? 0));
+const turnOf = (load: readonly Outline[]): number => Math.max(0, ...load.map((step) => KINDS[step.do].turn ?? 0));
 
 /** Each of these rows has a random stream of its own, so a further one changes no other choice of a seed. */
 function withRows(history: History, rows: Readonly<Record<string, Row>>, fits: (name: string) => boolean): History {

@@ -3,7 +3,7 @@ import type { Bounds } from './tables/bounds.ts';
 import type { CoreManners, CoreSettings } from './tables/core.ts';
 import type { Manners } from './tables/manners.ts';
 import type { Settings } from './tables/settings.ts';
-import type { Args, StepName } from './tables/steps.ts';
+import type { Args, CoreStepName, StepName } from './tables/steps.ts';
 
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;
@@ -16,7 +16,7 @@ export const itemLifeOf = ({ itemHours }: Settings): number => (itemHours ? item
 export type Person = 'Ann' | 'Bob' | 'Cat' | 'Dan';
 
 export interface Step extends Args, Manners, CoreManners {
-  readonly do: StepName;
+  readonly do: StepName | CoreStepName;
   readonly by: Person;
 }
 

@@ -5,7 +5,9 @@ import { CORE_FINDINGS } from './core-findings.ts';
 import type { History } from './history.ts';
 import type { PromiseName } from './model/ledger.ts';
 import { mutantChanges } from './mutants.ts';
+import { QUEUE_FINDINGS, READ_FINDINGS } from './queue-findings.ts';
 import { openSearch, type SearchPool } from './search-pool.ts';
+import { faultsOf, STORIES } from './sweep.ts';
 
 type Found = History & { readonly promise: PromiseName };
 
@@ -396,7 +398,7 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(Object.entries<Found>({ ...SHRUNK, ...CORE_FINDINGS }))(
+test.each(Object.entries<Found>({ ...SHRUNK, ...CORE_FINDINGS, ...QUEUE_FINDINGS }))(
   'the search notices the fault %s',
   async (name, { promise, ...history }) => {
     const found: unknown[] = [];
@@ -408,3 +410,13 @@ test.each(Object.entries<Found>({ ...SHRUNK, ...CORE_FINDINGS }))(
     expect((await pool.run({ ...history, seed: history.seed + found.length - 1 })).violation).toBeUndefined();
   },
 );
+
+test.each(Object.entries(READ_FINDINGS))('the sweep notices the fault %s', async (name, title) => {
+  const story = STORIES[title]!;
+  const histories = faultsOf(story, { reads: (await pool.run(story)).diskCounts.reads, writes: {} });
+  let violation: unknown;
+  // The reads of the app follow those of the node.
+  for (const history of histories.toReversed())
+    violation ??= (await pool.run({ ...history, mutants: [name] })).violation;
+  expect(violation).toBeDefined();
+});

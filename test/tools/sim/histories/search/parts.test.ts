@@ -103,7 +103,7 @@ async function shrunk(failing: History, fails: (history: History) => boolean): P
       features: [],
       duties: {},
       falseAlarms: [],
-      writes: {},
+      diskCounts: { reads: {}, writes: {} },
       lines: [],
     };
   }

@@ -1,16 +1,16 @@
 /** Runs one history on whole nodes, up to its first broken promise. */
-import type { History, Person } from './history.ts';
+import type { History } from './history.ts';
 import type { Violation } from './model/ledger.ts';
 import { checkArrivals } from './model/safety.ts';
 import { falseAlarms } from './model/stranded.ts';
 import { BOUNDS } from './tables/bounds.ts';
 import { begin } from './world/beginning.ts';
+import { countDiskCalls, type DiskCounts } from './world/disk-counter.ts';
 import { end } from './world/ending.ts';
 import { PROBES, resetBounds } from './world/probes.ts';
 import { writeOnRemovedPhone } from './world/removed-phone.ts';
 import { take } from './world/visit.ts';
 import { World } from './world/world.ts';
-import { countWrites } from './world/write-counter.ts';
 
 export interface Outcome {
   readonly history: History;
@@ -22,8 +22,8 @@ export interface Outcome {
   readonly duties: Readonly<Record<string, number>>;
   /** See `falseAlarms`. */
   readonly falseAlarms: readonly string[];
-  /** The writes of each person's first device during the steps. */
-  readonly writes: Partial<Record<Person, number>>;
+  /** Of each person's first device during the steps. */
+  readonly diskCounts: DiskCounts;
   readonly lines: readonly string[];
 }
 
@@ -32,18 +32,18 @@ export async function run(history: History, isLogged: boolean = false): Promise<
   const { ledger } = world;
   const duties: Record<string, number> = {};
   let stepsTaken = 0;
-  let writes: Outcome['writes'] = {};
+  let diskCounts: DiskCounts = { reads: {}, writes: {} };
   resetBounds(history.settings);
   try {
     await begin(world);
-    const endCount = countWrites(world);
+    const endCount = countDiskCalls(world);
     for (const step of history.steps) {
       if (ledger.violation !== undefined) break;
       stepsTaken += 1;
       await take(world, step);
       checkArrivals(ledger);
     }
-    writes = endCount();
+    diskCounts = endCount();
     if (ledger.violation === undefined)
       for (const { result, text } of await end(world)) {
         // A duty that was late counts once, as excused.
@@ -69,7 +69,7 @@ export async function run(history: History, isLogged: boolean = false): Promise<
     features,
     duties,
     falseAlarms: alarms,
-    writes,
+    diskCounts,
     lines: world.lines,
   };
 }

@@ -18,7 +18,12 @@ async function work({ isLogged = false, mutants = [], ...history }: Job): Promis
   return { ...outcome, cpuMs: (user + system) / 1_000 };
 }
 
-Object.assign(console, { warn: () => (PROBES.printedAtMs = machine.time.nowMs) });
+Object.assign(console, {
+  warn(text: string) {
+    PROBES.printedAtMs = machine.time.nowMs;
+    PROBES.printed.push(text);
+  },
+});
 // Code that loads during the first history would make it differ from the same history later.
 const loaded = loadAll().then(takeOverGlobals);
 process.on('message', (job: Job) => {

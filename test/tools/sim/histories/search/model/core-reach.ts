@@ -16,6 +16,7 @@ const EMBARGO_MS = 2 * MINUTE;
 const RECENT = { ms: 9 * MINUTE, count: 256, bytes: 2 ** 18 };
 
 const setupAt = ({ settings }: Ledger, { person }: Phone): Setup => setupOf(settings, person);
+const hasSlowDisk = ({ writeMs = 0 }: Setup): boolean => writeMs > 100;
 const phonesOn = (ledger: Ledger, way: Way): readonly Phone[] => way.flatMap((person) => ledger.phonesOf(person));
 
 export const wasDurable = (phone: Phone, from: number): boolean => phone.policies(from).every((one) => !one.isVolatile);
@@ -53,6 +54,19 @@ export function isOffered(ledger: Ledger, message: Message, reader: Phone): bool
   );
 }
 
+/** A line reaches a subscriber whom the next call bars, and one whom the previous call has admitted. */
+export function isDueByOrder(ledger: Ledger, message: Message, reader: Phone): boolean {
+  const { by, tick, orderedFor, isLocal } = message;
+  const setup = setupAt(ledger, by);
+  const at = orderedFor?.get(reader);
+  if (at === undefined || isLocal || ledger.settings.pass || delaysOwn(setup) || isSlowAgent(setup)) return false;
+  return (
+    wasDurable(reader, tick) &&
+    openWays(ledger, message, reader, at, at).some(({ length }) => length === 2) &&
+    areConnected(ledger, message, by, reader, message.atMs)
+  );
+}
+
 function hasBacklog({ settings }: Ledger, message: Message, from: Phone, to: Phone): boolean {
   const { by, tick, leftAt } = message;
   // A dropped friend whom `tell` still admits has become a follower.
@@ -74,11 +88,11 @@ function tieOf(phone: Phone, other: Phone, { pals }: Policy, startedAt: number, 
   );
 }
 
-function areConnected(ledger: Ledger, message: Message, from: Phone, to: Phone): boolean {
+function areConnected(ledger: Ledger, message: Message, from: Phone, to: Phone, untilMs?: number): boolean {
   const setups = [message.by, from, to].map((phone) => setupAt(ledger, phone));
-  const slowMs = setups.some((one) => isSlowAgent(one) || one.handler === 'slow') ? SLOW_RUN_MS : 0;
+  const slowMs = setups.some((one) => isSlowAgent(one) || one.handler === 'slow' || hasSlowDisk(one)) ? SLOW_RUN_MS : 0;
   const fromMs = message.atMs - SUBSCRIBED_MS - slowMs;
-  const toMs = message.atMs + CROSSING_MS + slowMs + (ledger.settings.pass ? EMBARGO_MS : 0);
+  const toMs = untilMs ?? message.atMs + CROSSING_MS + slowMs + (ledger.settings.pass ? EMBARGO_MS : 0);
   const [policy] = to.policies(message.tick, message.tick);
   const tie = policy && tieOf(to, from, policy, to.starts.findLast((tick) => tick < message.tick) ?? 0, toMs);
   return (
@@ -140,9 +154,24 @@ function maySend(ledger: Ledger, message: Message, from: Phone, to: Phone, isFir
       (/mutuals|friends|pals/.test(policy.tell) && hasAdded(ledger, from, to.person, tick, until)));
   return (
     from !== to &&
+    !(until !== undefined && isBarredBefore(ledger, message, to)) &&
     from.policies(tick, until).some(tells) &&
     to.policies(tick).some((policy) => admits(policy, 'hear', from.person, message))
   );
+}
+
+/** Calls and changes of trust keep the program's order, so a change bars a later line even if nobody has awaited it. */
+function isBarredBefore(ledger: Ledger, { by, tick, behind = [], isForFamily }: Message, reader: Phone): boolean {
+  const last = behind.findLast(({ whom }) => whom === reader.person);
+  if (last === undefined || !last.isSaved || last.isOn !== (last.list === 'blocked')) return false;
+  // A line that waits for the app's own code gets the readers of the moment at which it leaves.
+  const setup = setupAt(ledger, by);
+  const changes = [...ledger.choices, ...ledger.messages.flatMap((one) => one.behind ?? [])];
+  const isUndone = changes.some((one) => one.by === by && one.whom === last.whom && one.tick > tick);
+  if (isUndone && (delaysOwn(setup) || isSlowAgent(setup))) return false;
+  const bars = ({ tell }: Policy): boolean =>
+    last.list === tell || (last.list === 'friends' && !/pals|anybody/.test(tell));
+  return last.list === 'blocked' || isForFamily === true || by.policies(tick, tick).every(bars);
 }
 
 function hasAdded({ choices }: Ledger, phone: Phone, person: Person, from: number, to = Infinity): boolean {

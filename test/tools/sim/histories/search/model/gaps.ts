@@ -11,8 +11,11 @@ export interface Duty {
   /** The item that it ends or answers, or else the message itself. */
   readonly since: Message;
   readonly ways: readonly Way[];
-  /** The reader's own disk has had the line, or its author's `onWatch` offers it. No backlog is needed then. */
-  readonly source?: 'disk' | 'answer';
+  /**
+   * The reader's own disk has had the line, its author's `onWatch` offers it, or the order of the author's calls
+   * promises it. No change of trust excuses its loss then.
+   */
+  readonly source?: 'disk' | 'answer' | 'order';
   /** The messages that this reader lacks, by the report whose count they have used. */
   readonly counted: Map<Report, ReadonlySet<Message>>;
 }

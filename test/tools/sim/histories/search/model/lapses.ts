@@ -175,10 +175,9 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     isCore: true,
     manual: 'It does not travel through the log, so it can overtake the log.',
     promises: ['order'],
-    applies: (ledger, { message }) =>
-      ledger.phones.some(
-        (phone) => message?.holders.has(phone) && setupOf(ledger.settings, phone.person).form === 'offering',
-      ),
+    applies: ({ settings, phones }, { message }) =>
+      (settings.byContent ?? settings.addressed) !== undefined &&
+      phones.some((phone) => message?.holders.has(phone) && setupOf(settings, phone.person).form === 'offering'),
   },
   'forgotten-by-copy': {
     class: 'inherent',

@@ -5,6 +5,7 @@ import { Phone, type List } from './phone.ts';
 
 export type PromiseName =
   | ('arrives' | 'closing' | 'no-needless-loss' | 'audience' | 'once' | 'no-echo' | 'order' | 'refused-stays')
+  | 'same-data'
   | ('no-stale' | 'stays-withdrawn' | 'can-withdraw' | 'choice-holds')
   | ('accounted' | 'adds-up' | 'closes' | 'says-why' | 'explains' | 'prints' | 'streams' | 'confirmed')
   | ('links' | 'rests' | 'call-works' | 'no-crash');
@@ -35,6 +36,10 @@ interface Draft {
   readonly isForFriends?: boolean;
   /** Its author's `outgoing` drops it, or gives it no hops. */
   readonly isLocal?: boolean;
+  /** An agent's timer has published it, in the event that saves it. */
+  readonly isTimed?: boolean;
+  /** The changes of trust that its author had called, and that had not resolved. */
+  readonly behind?: readonly Choice[];
 }
 
 export interface Message extends Draft {
@@ -51,6 +56,13 @@ export interface Message extends Draft {
   state: 'open' | 'saved' | 'refused';
   /** In the core: when its readers were decided, which is at its call unless it had to wait. */
   leftAt?: number | undefined;
+  /**
+   * The friends whom its author barred right after it, or admitted right before it, while nothing failed. Each has a
+   * tick at which the policy was that of the line's place in the program.
+   */
+  orderedFor?: ReadonlyMap<Phone, number>;
+  /** A line that has reached its author's log, perhaps after `published$` had ended. */
+  isWritten?: true;
   /** Of an item or a reply, once a device has listed it. */
   address?: string;
   /** A withdrawal after all devices have caught up. */

@@ -56,7 +56,7 @@ interface Crash {
   readonly atMs: number;
   /** It came between two writes of one turn, and not while the node was idle. */
   readonly isAtWrite: boolean;
-  /** The friends' lines that waited in `incoming`. */
+  /** The friends' lines that waited in `incoming`, or for an Observable of `onAgent`. */
   readonly delayed: readonly Message[];
 }
 
@@ -82,8 +82,8 @@ export class Phone {
   lackedItemsUntil = 0;
   /** When its node has started. */
   readonly starts: number[] = [];
-  /** When its app last started. */
-  openedAt = 0;
+  /** When its app has started. */
+  readonly openings: number[] = [];
   /** The devices that it has dialled in vain, and so has an address of. */
   readonly dialled = new Set<Phone | undefined>();
   /** The device that was restored from its backup. */
@@ -127,6 +127,10 @@ export class Phone {
 
   get startedAt(): number {
     return this.starts.at(-1) ?? 0;
+  }
+
+  get openedAt(): number {
+    return this.openings.at(-1) ?? 0;
   }
 
   get isLost(): boolean {

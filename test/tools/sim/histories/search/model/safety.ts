@@ -72,16 +72,28 @@ export function checkHandling(
 const hasRestartedSince = (phone: Phone, tick: number): boolean =>
   phone.openedAt > tick || phone.reported(['store-failed'], tick) > 0;
 
-/** Those who can have brought a line. None if the node may have forgotten which, as after a restart. */
+/** Those who can have brought a line. None if the model cannot tell. */
 function knownBringers(ledger: Ledger, reader: Phone, line: Message): readonly Phone[] {
-  const { settings, port, phones } = ledger;
+  const { settings, phones } = ledger;
   const hadAt = line.holders.get(reader) ?? 0;
   // An answer can be a further copy, with another id.
   const mayAnswer = (phone: Phone): boolean => phone !== reader && offers(ledger, phone, line);
   const earlier = [...line.holders].flatMap(([phone, tick]) => (tick < hadAt || mayAnswer(phone) ? phone : []));
-  const hasRestarted = reader.openedAt > hadAt || reader.reported(['store-failed'], line.tick) > 0;
-  const isKnown = !settings.pass && !hasRestarted && phones.every((phone) => wasDurable(phone, line.tick));
-  return isKnown && earlier.every((phone) => phone.wasCalm(line.atMs, port.nowMs())) ? earlier : [];
+  const isLogged = !settings.pass && phones.every((phone) => wasDurable(phone, line.tick));
+  return isLogged && earlier.every((phone) => isKnownSender(ledger, reader, line, phone)) ? earlier : [];
+}
+
+/** A node forgets a stranger who has left, or at a restart, unless it has blocked that stranger and saved the name. */
+function isKnownSender({ choices }: Ledger, reader: Phone, line: Message, sender: Phone): boolean {
+  if (reader.policies(line.tick).some(({ friends }) => friends.includes(sender))) return true;
+  const blockedAt = choices.findLast(({ by, whom }) => by === reader && whom === sender.person)?.tick ?? Infinity;
+  const isBreak = ({ name, peer }: Report): boolean =>
+    name === 'store-failed' || (name.endsWith('-down') && peer === sender);
+  const breaks = [...reader.reports.filter(isBreak).map(({ tick }) => tick), ...reader.openings];
+  return (
+    !breaks.some((tick) => tick > line.tick && tick < blockedAt) &&
+    !reader.crashes.some(({ tick, isAtWrite }) => isAtWrite && tick > blockedAt)
+  );
 }
 
 /** A line that the same friend has had later, and has brought sooner. */
@@ -92,11 +104,16 @@ function overtaker(reader: Phone, message: Message, src: Phone): Message | undef
     src.handled.has(message) && [...src.handled.keys()].find((one) => one === other || one === message) === other;
   // After a restart, a node without a log takes a line that returns for a new one.
   const mayHaveNewPlace = !wasDurable(src, message.tick) && hasRestartedSince(src, placeOf(message));
-  if (message.mark !== 'line' || mayHaveNewPlace) return undefined;
+  // A line of the extra mark can wait for an update, and then precedes only those that come after the app's start.
+  const hasWaited = ({ holders }: Message): boolean => (holders.get(reader) ?? Infinity) < reader.openedAt;
+  const isOrdered = (other: Message): boolean =>
+    message.mark === 'line' || (message.mark === 'extra-line' && hasWaited(message) && !hasWaited(other));
+  if (mayHaveNewPlace) return undefined;
   for (const [other, from] of reader.handled)
     if (
       from === src &&
       other.mark === 'line' &&
+      isOrdered(other) &&
       other.by === message.by &&
       other.number > message.number &&
       placeOf(other) > placeOf(message) &&
@@ -190,6 +207,9 @@ export function checkReport(ledger: Ledger, phone: Phone, { name, reason, code, 
   if (code === 'unexplained') ledger.broke('accounted', `${phone.name} cannot explain a loss for ${peer?.name}`);
   const { quotaBytes, MAX_CHAIN_BYTES, MAX_RUMORS, maxPayloadWindowBytes } = ledger.settings;
   const size = MAX_CHAIN_BYTES ?? MAX_RUMORS ?? maxPayloadWindowBytes;
+  const hasRoom = ledger.settings.core && (!size || ledger.settings.faultRead !== undefined);
+  if (hasRoom && code === 'left-log' && ledger.phones.every((one) => wasDurable(one, 0)))
+    ledger.broke('no-needless-loss', `${phone.name} misses messages of ${peer?.name}, without a cause`);
   if (name === 'outbox-trimmed' && ((reason === 'quota' && !quotaBytes) || (reason === 'size' && !size)))
     ledger.broke('no-needless-loss', `${phone.name} sheds messages for its ${reason}`);
 }

@@ -2,12 +2,16 @@
 import type { Choice, Drawn, History, Outline, Person, Step } from '../history.ts';
 import type { Bounds } from './bounds.ts';
 import { MANNERS } from './manners.ts';
-import type { Kind, StepName } from './steps.ts';
+import type { Kind } from './steps.ts';
 
 const ON = [true] as const;
 export const PEOPLE = ['Ann', 'Bob', 'Cat', 'Dan'] as const;
 export const LABELS = ['family', 'work'] as const;
 const WHOS = ['mutuals', 'targets', 'pals', 'anybody', ...LABELS] as const;
+/** These operators keep the order, and delay each line by a microtask, or the odd ones by a microtask or a timer. */
+const IN_ORDER = ['awaits', 'looksUp', 'delaysOdd'] as const;
+/** These values of `outgoing` change a line for one person: at once, after a delay, and in a new object. */
+const EDITS = ['edits', 'editsLater', 'rewrites'] as const;
 
 /** A value of `hear` or `tell`, with a label by its name. */
 export type WhosName = (typeof WHOS)[number];
@@ -40,20 +44,29 @@ export const TRAITS = {
   form: { percent: 90, values: ['handlers', 'emitter', 'stream', 'offering'] },
   /** An emitter's listener, or the subscriber of a stream, comes some seconds after the start. */
   late: { percent: 40, values: ON },
+  /** A target's app sends every third line with `publish`. */
+  alsoPublishes: { percent: 30, values: ON },
   /** The app writes to each friend whom its status shows as online for the first time. */
   greets: { percent: 30, values: ON, requires: 'addressed' },
   /** It adds a default, drops a field, or drops the field that names a line's reader. */
   schema: { percent: 45, values: ['defaults', 'defaults', 'drops', 'forgets'] },
   version: { percent: 25, values: ['without', 'strict'] },
-  handler: { percent: 45, values: ['slow', 'slow', 'slow', 'throws'] },
+  /** With the last two, an agent returns an Observable, which emits at once or after a delay. */
+  handler: { percent: 55, values: ['slow', 'slow', 'slow', 'throws', 'emits', 'observes'] },
+  /** The manual's agent returns a promise of its effects. */
+  onPoke: { percent: 20, values: ['slow'] },
   /** It throws at the first subscription of each peer in a run. */
   onWatch: { percent: 25, values: ['slow', 'throws'] },
-  incoming: { percent: 30, values: ['delays', 'filters', 'throws', 'retries'] },
-  /** `local` sets `hops: 0`, and `rebuilds` emits a new object after a delay. */
-  outgoing: { percent: 30, values: ['delays', 'filters', 'throws', 'local', 'rebuilds'] },
+  incoming: { percent: 40, values: ['delays', 'filters', 'throws', 'retries', ...IN_ORDER] },
+  /** `local` sets `hops: 0`, `rebuilds` emits a new object after a delay, and `overtakes` delays the odd lines. */
+  outgoing: {
+    percent: 50,
+    values: ['delays', 'filters', 'throws', 'local', 'rebuilds', 'overtakes', ...IN_ORDER, ...EDITS],
+  },
   accept: { percent: 20, values: ['all', 'all', 'refuses', 'throws'] },
   /** A write takes this long, so that events overlap with it. */
-  writeMs: { percent: 35, values: [5, 30] },
+  writeMs: { percent: 35, values: [5, 30, 30, 500] },
+  closeTimeoutMs: { percent: 20, values: [50] },
   hops: { percent: 25, values: [0, 1, 1, 3] },
   hear: { percent: 30, values: WHOS },
   tell: { percent: 45, values: WHOS },
@@ -93,30 +106,43 @@ export const CORE_STEPS = {
   setHops: { hops: [0, 1, 2, 3], pass: [false, true, 'stem'] },
   update: { version: ['without', 'strict', 'volatile', 'whole'] },
   closeApp: {},
-} as const satisfies { readonly [Name in StepName]?: Kind['args'] };
+  farewell: {
+    whom: PEOPLE,
+    change: ['blocked', 'blocked', 'friends', 'family', 'tell'],
+    toAll: [false, true],
+    andBack: [false, false, true],
+    inHandler: [false, true],
+  },
+  quit: { atOnce: [3, 12, 40], turnMs: [0, 20, 500, 2_500] },
+  closeAtLine: {},
+  tick: {},
+  crashLoop: {},
+  deal: {},
+} as const satisfies { readonly [Name in Step['do']]?: Kind['args'] };
 
 interface Interruption {
   /** The reader gets one of these, by which lines wait for its app. */
   readonly traits: readonly Traits[];
-  steps(say: Step, reaction: Step, afterMs: number): readonly Step[];
+  steps(say: Step, reactions: readonly [Step, ...Step[]], afterMs: number): readonly Step[];
 }
 
 /** Lines wait for an app only for seconds, so these scenes let its user act just then. */
 export const INTERRUPTIONS: readonly Interruption[] = [
   {
     traits: [{ handler: 'slow' }, { handler: 'slow', form: 'handlers' }],
-    steps: (say, reaction, afterMs) => [
-      { do: 'visit', by: reaction.by, hasty: true, stays: true },
+    steps: (say, reactions, afterMs) => [
+      { do: 'visit', by: reactions[0].by, hasty: true, stays: true },
       { ...say, briefMs: afterMs },
-      { ...reaction, hasty: true },
+      ...reactions.map((reaction) => ({ ...reaction, hasty: true as const })),
     ],
   },
   {
     traits: [{ handler: 'slow' }, { form: 'stream', late: true }, { form: 'emitter', late: true }],
-    steps: (say, reaction, afterMs) => [
+    steps: (say, [reaction, ...others], afterMs) => [
       { do: 'visit', by: reaction.by, hasty: true, briefMs: 1 },
       say,
       { ...reaction, soonMs: afterMs },
+      ...others.map((other) => ({ ...other, hasty: true as const })),
     ],
   },
 ];
@@ -129,15 +155,113 @@ export const SECOND_THOUGHTS: readonly (readonly Omit<Step, 'by'>[])[] = [
   [{ do: 'tell', whos: 'family' }, { do: 'label' }, { do: 'label' }],
 ];
 
-export const REACTIONS: readonly Omit<Step, 'by'>[] = [
-  { do: 'block', stays: true },
-  { do: 'block', stays: true },
-  { do: 'visit', briefMs: 1 },
-  { do: 'visit', briefMs: 1, killed: true },
-  { do: 'visit', fullDisk: true, stays: true },
-  { do: 'update' },
-  { do: 'part', burst: 3, stays: true },
-  { do: 'invite', burst: 3, stays: true },
+type Act = Omit<Step, 'by'>;
+
+const BLOCK: Act = { do: 'block', stays: true };
+const LEAVE: Act = { do: 'visit', briefMs: 1 };
+
+export const REACTIONS: readonly (readonly [Act, ...Act[]])[] = [
+  [BLOCK],
+  [BLOCK],
+  [
+    { ...BLOCK, briefMs: 1 },
+    { ...LEAVE, killed: true },
+  ],
+  [
+    { ...BLOCK, briefMs: 1 },
+    { do: 'closeApp', briefMs: 1, stays: true },
+    { do: 'visit', stays: true },
+  ],
+  [{ do: 'part', briefMs: 60, stays: true }, BLOCK],
+  [{ do: 'block', briefMs: 1 }],
+  [LEAVE],
+  [{ ...LEAVE, killed: true }],
+  [{ do: 'visit', fullDisk: true, stays: true }],
+  [{ do: 'update' }],
+  [{ do: 'part', burst: 3, stays: true }],
+  [{ do: 'invite', burst: 3, stays: true }],
+];
+
+interface Scene {
+  /** The lead gets one of these. */
+  readonly traits: readonly Traits[];
+  readonly settings?: History['settings'];
+  steps(lead: Person, friend: Person): readonly Outline[];
+}
+
+const HASTE = { hasty: true, stays: true } as const;
+const backlog = (lead: Person, friend: Person, more?: Partial<Step>): readonly Outline[] => [
+  { ...LEAVE, by: lead, hasty: true },
+  { do: 'say', by: friend, atOnce: 6, ...HASTE, ...more },
+];
+/** By then, all subscriptions have stood for long enough. */
+const farewell = (by: Person): readonly Outline[] => [
+  { do: 'meet', by },
+  { do: 'farewell', by, soonMs: 45_000, stays: true },
+];
+
+/** Each needs a trait, a step and a moment together, which rows that are drawn apart seldom give. */
+export const SCENES: readonly Scene[] = [
+  { traits: [{}, { form: 'handlers', handler: 'slow' }, { handler: 'slow' }, { writeMs: 30 }], steps: farewell },
+  { traits: [{}, { form: 'emitter' }], settings: { eventsPerTurn: 2 }, steps: farewell },
+  {
+    traits: [{ form: 'emitter' }, { form: 'handlers' }, { form: 'emitter', closeTimeoutMs: 50 }, {}],
+    settings: { eventsPerTurn: 2 },
+    steps: (by) => [{ do: 'quit', by, atOnce: 40 }],
+  },
+  {
+    traits: [{ writeMs: 500 }, { writeMs: 500, closeTimeoutMs: 50 }],
+    steps: (by) => [{ do: 'tick', by, briefMs: 300 }],
+  },
+  {
+    traits: [{ writeMs: 500 }],
+    steps: (by) => [
+      { do: 'say', by, unawaited: true, briefMs: 60, stays: true },
+      { do: 'say', by, unawaited: true, briefMs: 60, ...HASTE },
+      { do: 'closeApp', by, hasty: true, briefMs: 1 },
+    ],
+  },
+  {
+    traits: [{ handler: 'emits' }, { handler: 'observes' }, { incoming: 'looksUp' }, { incoming: 'awaits' }],
+    settings: { eventsPerTurn: 2 },
+    steps: (by, friend) => [...backlog(by, friend), { do: 'visit', by, hasty: true }],
+  },
+  {
+    traits: [{ handler: 'emits' }, { handler: 'observes' }],
+    settings: { eventsPerTurn: 2 },
+    steps: (by) => [{ do: 'closeAtLine', by }],
+  },
+  {
+    traits: [
+      { outgoing: 'looksUp' },
+      { outgoing: 'overtakes' },
+      { outgoing: 'looksUp', form: 'emitter', alsoPublishes: true },
+      { outgoing: 'delaysOdd', form: 'offering', onPoke: 'slow' },
+    ],
+    settings: { eventsPerTurn: 2 },
+    steps: (by) => [{ do: 'say', by, atOnce: 12 }],
+  },
+  {
+    traits: [{ handler: 'slow' }, { handler: 'slow', form: 'handlers' }],
+    settings: { unsigned: true },
+    steps: (by, whom) => [
+      { do: 'visit', by, ...HASTE },
+      { do: 'say', by: whom, atOnce: 6, briefMs: 300, ...HASTE },
+      { do: 'part', by, whom, briefMs: 300, ...HASTE },
+      { do: 'block', by, whom, hasty: true },
+    ],
+  },
+  { traits: [{}, { form: 'handlers' }], steps: (by, friend) => [...backlog(by, friend), { do: 'crashLoop', by }] },
+  {
+    traits: [{ version: 'without' }, { version: 'without', form: 'handlers', handler: 'slow' }],
+    steps: (by, friend) => [
+      { do: 'visit', by, ...HASTE },
+      { do: 'say', by: friend, atOnce: 6, extra: true, ...HASTE },
+      { do: 'update', by, version: 'whole' },
+      { do: 'say', by: friend, ...HASTE },
+      { do: 'crashLoop', by },
+    ],
+  },
 ];
 
 const { extra, count, hasty, offline, cutAfterBytes, fullDisk, crashBeforeWrite, crashAfterWrite, briefMs, killed } =
@@ -152,7 +276,9 @@ const NEW_MANNERS = {
   soonMs: { percent: 35, values: [300, 1_500] },
   /** One write fails: the first since the action, or a later one. A rejected call is repeated. */
   failWrite: { percent: 30, values: [1, 1, 2, 3, 5] },
-  /** So does a write of each other device. */
+  /** One read fails, counted from the start of the visit. A rejected start is repeated. */
+  failRead: { percent: 20, values: [2, 5, 9, 12, 14, 16, 18, 20, 23] },
+  /** One write fails at each other device. */
   othersFailWrite: { percent: 30, values: [1, 2, 2, 3] },
 } as const satisfies Record<string, Choice>;
 
@@ -176,6 +302,8 @@ export type CoreSettings = Drawn<
   readonly fault?: 'fails' | 'killedBefore' | 'killedAfter';
   readonly faultAt?: Person;
   readonly faultWrite?: number;
+  /** This read fails. It needs no `fault`. */
+  readonly faultRead?: number;
 };
 
 export type Setup = Traits & Required<Pick<Traits, 'hops' | 'hear' | 'tell' | 'pass'>>;
@@ -202,9 +330,11 @@ export function setupOf(settings: History['settings'], person: Person): Setup {
 export const isAgent = ({ form }: Setup): boolean => form === undefined || form === 'offering';
 
 /** Whether an agent's promises hold up its queue. */
-export const isSlowAgent = (setup: Setup): boolean => isAgent(setup) && [setup.handler, setup.onWatch].includes('slow');
+export const isSlowAgent = (setup: Setup): boolean =>
+  isAgent(setup) && [setup.handler, setup.onPoke, setup.onWatch].includes('slow');
 
-export const delaysOwn = ({ outgoing }: Setup): boolean => outgoing === 'delays' || outgoing === 'rebuilds';
+export const delaysOwn = ({ outgoing }: Setup): boolean =>
+  outgoing !== undefined && !['filters', 'throws', 'local', 'edits'].includes(outgoing);
 
 export const isSigned = ({ unsigned, pass, byContent }: History['settings']): boolean =>
   !unsigned && !pass && !byContent;

@@ -1,8 +1,11 @@
 /** What users and operators do. A step returns `false` where it does not apply. */
 import { DAY, type Feature, type Person, type Step } from '../history.ts';
 import type { Version } from '../world/app.ts';
+import { deal } from '../world/cards.ts';
+import { closeAtLine, crashLoop, quit, tick } from '../world/core-actions.ts';
 import * as devices from '../world/device-actions.ts';
 import type { Device } from '../world/device.ts';
+import { farewell } from '../world/farewell.ts';
 import * as messages from '../world/message-actions.ts';
 import type { Lie, Relay } from '../world/relay.ts';
 import { meetStranger } from '../world/stranger.ts';
@@ -29,6 +32,16 @@ export interface Args {
   readonly whos?: WhosName;
   /** The user meets a stranger, in place of everybody else. */
   readonly stranger?: true;
+  /** The list that a farewell changes. With `tell`, it narrows that to the label `work`. */
+  readonly change?: 'blocked' | 'friends' | 'family' | 'tell';
+  /** A farewell is for every friend in turn. */
+  readonly toAll?: boolean;
+  /** The same program undoes the change, and writes again. */
+  readonly andBack?: boolean;
+  /** The handler of a friend's line makes the calls. */
+  readonly inHandler?: boolean;
+  /** Each turn of the event loop takes this long during the step. */
+  readonly turnMs?: number;
   readonly days?: number;
   readonly kiB?: number;
   readonly version?: Version;
@@ -110,4 +123,17 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
   relayFull: atRelay((relay) => relay.fill()),
   relaySlow: atRelay((relay) => relay.slowDown()),
   relayLies: { ...atRelay((relay, { lie = 'replay' }) => relay.tell(lie), { lie: LIES }), isRare: true },
+};
+
+export type CoreStepName = 'farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal';
+
+/** With the steps that only `--core` draws. */
+export const KINDS: Readonly<Record<Step['do'], Kind>> = {
+  ...STEPS,
+  farewell: { needs: 'call', run: farewell },
+  quit: { needs: 'call', run: quit },
+  closeAtLine: { needs: 'call', run: closeAtLine },
+  tick: { needs: 'call', run: tick },
+  crashLoop: { needs: 'nothing', run: crashLoop },
+  deal: { needs: 'call', run: deal },
 };

@@ -74,6 +74,7 @@ async function beginCore(world: World, friendships: readonly (readonly [Device, 
     const [dropper, , whom] = settings.oneWay?.split(' ') ?? [];
     if (dropper === by) await part(device, { do: 'part', by, whom: whom as Person });
   }
+  for (const { disk, phone } of world.devices) disk.writeMs = setupOf(settings, phone.person).writeMs ?? 0;
   await (settings.asleep ? machine.time.pass(SECOND).then(() => world.stopAll()) : machine.time.pass(MINUTE));
   ledger.beganAt = ledger.tick();
 }

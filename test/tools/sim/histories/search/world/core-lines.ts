@@ -7,7 +7,7 @@ import { delaysOwn, isSlowAgent, setupOf } from '../tables/core.ts';
 import { addressLine, isRightlyRefused, type Address } from './addressed-lines.ts';
 import { hasMark, textOf } from './app.ts';
 import { running } from './computer.ts';
-import type { CoreApp } from './core-app.ts';
+import type { CoreApp, Reaction } from './core-app.ts';
 import { keepsOdd } from './core-operators.ts';
 import type { Line } from './core-schemas.ts';
 import type { Device } from './device.ts';
@@ -43,6 +43,25 @@ export async function sayPlainly(device: Device): Promise<Message> {
   const call = startLine(device, {}, undefined, false);
   await hasFailed(device, call);
   return call.message;
+}
+
+/** The same, for a handler that returns it as an effect. */
+export function draftPlainly(device: Device, draft?: Pick<Message, 'isTimed'>): Line {
+  const { world, phone, changing } = device;
+  const { number } = world.ledger.write(phone, { kind: 'line', mark: 'line', behind: [...changing], ...draft });
+  return { text: textOf(number), note: 'p.s.' };
+}
+
+/** A friend writes three lines, and the handler of the first one that comes calls `reaction`. */
+export async function runInHandler(device: Device, reaction: Reaction): Promise<void> {
+  const { world, phone } = device;
+  const core = running(device.core);
+  const writer = world.devices.find((one) => one.isOpen && phone.policy.friends.includes(one.phone));
+  if (writer === undefined) return;
+  core.reaction = reaction;
+  await startLines(writer, {}, 3)();
+  await world.until(() => core.reaction === undefined, 5 * SECOND);
+  core.reaction = undefined;
 }
 
 /** Under `durable: false` too, a friend whom the status lists must not be refused as offline. */
@@ -86,12 +105,13 @@ function startLine(device: Device, step: Partial<Step>, address: Address | undef
   const setup = setupOf(world.settings, phone.person);
   const mark = step.extra && hasMark(version, 'extra-line') ? 'extra-line' : 'line';
   const isOdd = mayBeOdd && world.ledger.messages.length % 4 === 1;
-  const mayWait = delaysOwn(setup) || isSlowAgent(setup) || disk.mayFail;
+  const behind = [...device.changing];
+  const mayWait = delaysOwn(setup) || isSlowAgent(setup) || disk.mayFail || behind.length > 0;
   // A label's members are those of the moment at which the line leaves, or is offered.
   const isOpenEnded = address?.data.to !== undefined && (mayWait || setup.form === 'offering');
   const draft = isOpenEnded ? { isForFriends: true, isForFamily: true } : address?.draft;
   const isLocal = isOdd && keepsOdd(setup);
-  const message = world.ledger.write(phone, { kind: 'line', mark, bytes: step.bytes, isLocal, ...draft });
+  const message = world.ledger.write(phone, { kind: 'line', mark, bytes: step.bytes, isLocal, behind, ...draft });
   if (!mayWait) message.leftAt = message.tick;
   const text = textOf(message.number, step.bytes);
   return send(device, core, message, { text, note: 'p.s.', ...(isOdd && { odd: true }), ...address?.data });
@@ -105,7 +125,12 @@ function send(device: Device, core: CoreApp, message: Message, line: Line): Call
   // The app's state changes in its next statement. For a handler's effect, `audience` rightly runs later.
   if (setup.form !== 'offering') core.impostor = node.pals.targets().find((id) => id !== line.person);
   result?.then(
-    () => device.core === core && !delaysOwn(setup) && noteLeft(device, message),
+    (id) => {
+      if (!device.isOn || device.node !== node) return;
+      if (id !== undefined || !delaysOwn(setup)) noteLeft(device, message);
+      else if (setup.outgoing === 'overtakes' && setup.form !== 'offering' && !line.odd)
+        world.ledger.broke('call-works', `${message.name} passes \`outgoing\` at once, and its call gives no id`);
+    },
     () => (message.state = 'refused'),
   );
   return { message, line, result };

@@ -1,5 +1,17 @@
 /** The interceptors of the core's app, which wait, filter and throw. */
-import { concatMap, delay, filter, map, pipe, retry, tap, timer, type MonoTypeOperatorFunction } from 'rxjs';
+import {
+  concatMap,
+  delay,
+  filter,
+  map,
+  mergeMap,
+  of,
+  pipe,
+  retry,
+  tap,
+  timer,
+  type MonoTypeOperatorFunction,
+} from 'rxjs';
 import type { Message } from '../../../../../../src/wrapper/intercept/operator-types.ts';
 import type { Setup } from '../tables/core.ts';
 import type { Line } from './core-schemas.ts';
@@ -13,6 +25,10 @@ type Operator = MonoTypeOperatorFunction<Message>;
 interface Port {
   /** A friend's line now waits in `incoming`. */
   delayed(line: Line): void;
+  /** An own line leaves an `outgoing` that has an order of its own. */
+  emitted(line: Line): void;
+  /** An own line leaves `outgoing` with other data, in a new object. */
+  rewritten(line: Line): void;
   declined(line: Line): void;
   unaccepted(line: Line): void;
 }
@@ -20,7 +36,16 @@ interface Port {
 export function interceptorsOf(setup: Setup, port: Port): object {
   const declines = ({ data }: Message): boolean => isOdd(data, port.declined);
   const enters = tap<Message>(({ data }) => port.delayed(data as Line));
+  const awaits = concatMap((message: Message) => Promise.resolve(message));
+  const lookUp = (message: Message) => (isOdd(message.data) ? Promise.resolve(message) : of(message));
+  const delaysOdd = concatMap((message: Message) =>
+    isOdd(message.data) ? timer(DELAY_MS / 40).pipe(map(() => message)) : of(message),
+  );
+  const edits = map((message: Message) => ({ ...message, data: edited(message.data) }));
   const incoming: Record<string, Operator> = {
+    awaits: pipe(enters, awaits),
+    looksUp: pipe(enters, concatMap(lookUp)),
+    delaysOdd: pipe(enters, delaysOdd),
     delays: pipe(enters, delay(DELAY_MS)),
     filters: filter((message) => !declines(message)),
     throws: tap((message) => throwIf(declines(message))),
@@ -31,6 +56,19 @@ export function interceptorsOf(setup: Setup, port: Port): object {
     ),
   };
   const outgoing: Record<string, Operator> = {
+    awaits,
+    looksUp: concatMap(lookUp),
+    delaysOdd,
+    overtakes: pipe(
+      mergeMap(lookUp),
+      tap(({ data }) => port.emitted(data as Line)),
+    ),
+    edits,
+    editsLater: pipe(delay(DELAY_MS / 10), edits),
+    rewrites: pipe(
+      concatMap(({ mark, data }: Message) => timer(DELAY_MS / 10).pipe(map(() => ({ mark, data: edited(data) })))),
+      tap(({ data }) => port.rewritten(data as Line)),
+    ),
     delays: delay(DELAY_MS),
     filters: filter(({ data }) => !isOdd(data)),
     throws: tap(({ data }) => throwIf(isOdd(data))),
@@ -51,6 +89,11 @@ export function interceptorsOf(setup: Setup, port: Port): object {
 
 /** Whether `outgoing` keeps the odd lines on the device. */
 export const keepsOdd = ({ outgoing }: Setup): boolean => /filters|throws|local/.test(outgoing ?? '');
+
+function edited(data: unknown): Line {
+  const line = data as Line;
+  return line.person === undefined ? line : { ...line, text: `${line.text}!` };
+}
 
 function isOdd(data: unknown, note?: (line: Line) => void): boolean {
   const line = data as Line;

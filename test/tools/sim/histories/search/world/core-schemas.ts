@@ -13,7 +13,7 @@ export interface Line extends Data {
 
 interface Port {
   /** The app's state, which an `audience` reads. */
-  seated(person: PeerId): PeerId;
+  impostor(): PeerId | undefined;
   refused(line: Line): void;
 }
 
@@ -30,8 +30,14 @@ export function lineSchemas(settings: History['settings'], setup: Setup, version
     if (line.odd) port.refused(line as Line);
     return !line.odd;
   });
+  function readersFor(person: PeerId) {
+    const impostor = port.impostor();
+    // Nothing keeps the readers of a line that is changed and rebuilt, so here the answer moves and they stay.
+    if (impostor && setup.outgoing === 'rewrites') return [{ person }, { label: 'nobody' }];
+    return [{ person: impostor ?? person }];
+  }
   const audience = ({ to, person }: Line) =>
-    person ? { to: [{ person: port.seated(person) }] } : to ? { to: [{ label: LABEL }] } : {};
+    person ? { to: readersFor(person) } : to ? { to: [{ label: LABEL }] } : {};
   const line = {
     schema: (version === 'strict' ? strict : fields) as z.ZodType<Line, Line>,
     ...(!settings.byContent && { repeat: true as const }),

@@ -5,6 +5,7 @@ export const PROBES = {
   mutants: [] as readonly string[],
   /** When any node last printed a line. */
   printedAtMs: -Infinity,
+  printed: [] as string[],
   reached: new Set<string>(),
   setters: [] as [bound: string, set: (value: number | undefined) => void][],
 };
@@ -12,5 +13,6 @@ export const PROBES = {
 export function resetBounds(bounds: Bounds): void {
   PROBES.reached.clear();
   PROBES.printedAtMs = -Infinity;
+  PROBES.printed = [];
   for (const [name, set] of PROBES.setters) set(bounds[name as keyof Bounds]);
 }

@@ -3,6 +3,8 @@ import { machine } from '../../machine/machine.ts';
 import { SECOND, type Step } from '../history.ts';
 import { judgeLapse } from '../model/lapses.ts';
 import type { Report } from '../model/phone.ts';
+import { isSlowAgent, setupOf } from '../tables/core.ts';
+import type { CoreApp } from './core-app.ts';
 import type { Device } from './device.ts';
 import { PROBES } from './probes.ts';
 
@@ -36,9 +38,44 @@ export async function checkStreams(device: Device): Promise<void> {
     device.world.ledger.broke('streams', `the streams of ${device.name} differ from its lists`);
 }
 
+/** An event of the core's app has a cause, and is printed unless a correct program can cause it. */
+export function checkCoreReport(device: Device, core: CoreApp, report: Report): void {
+  const { world, phone, disk, name } = device;
+  const setup = setupOf(world.settings, phone.person);
+  if (report.name === 'audience-unsure' && setup.outgoing !== 'rewrites' && setup.outgoing !== 'rebuilds')
+    world.ledger.broke('prints', `${name} warns of its readers, although \`outgoing\` is traced`);
+  if (report.detail !== 'onAgent') return checkPrinted(device, report);
+  const mayGiveUp = setup.closeTimeoutMs !== undefined || isSlowAgent(setup) || disk.mayFail || machine.turnMs > 0;
+  if (report.count > core.openStreams && !mayGiveUp)
+    world.ledger.broke('no-needless-loss', `${name} drops what its Observables have emitted`);
+  world.ledger.afterStep.push(() => {
+    if (PROBES.printed.some((line) => line.includes('`onAgent`')))
+      world.ledger.broke('prints', `${name} prints a loss for an open Observable`);
+  });
+}
+
+/** `audience` has moved while a line waited in an `outgoing` that changes and rebuilds it. */
+export function expectWarning(device: Device, core: CoreApp): void {
+  const { world, phone, disk, name } = device;
+  world.ledger.afterStep.push(() => {
+    const isRunning = device.core === core && device.isOpen && !disk.mayFail;
+    if (
+      isRunning &&
+      setupOf(world.settings, phone.person).schema !== 'forgets' &&
+      phone.reports.every((one) => one.name !== 'audience-unsure')
+    )
+      world.ledger.broke('prints', `${name} does not warn that its readers may be wrong`);
+  });
+}
+
 /** A node prints each kind of loss once, so only the first report of a history is sure to have a line. */
-export function checkPrinted({ world: { ledger }, name }: Device, report: Report): void {
-  if (!/^(store-failed|bad-rumor|operator-dropped|quarantine-full|lagged)$/.test(report.name)) return;
+function checkPrinted({ world: { ledger }, name }: Device, report: Report): void {
+  if (
+    !/^(store-failed|bad-rumor|audience-unsure|operator-dropped|events-not-shared|quarantine-full|lagged)$/.test(
+      report.name,
+    )
+  )
+    return;
   // `failed` has the exception of `accept`.
   if (report.reason === 'failed') return;
   if (ledger.phones.some(({ reports }) => reports.some((one) => one !== report && one.name === report.name))) return;

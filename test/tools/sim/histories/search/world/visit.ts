@@ -2,7 +2,7 @@
 import { machine } from '../../machine/machine.ts';
 import { DAY, type Step } from '../history.ts';
 import { checkCaughtUp } from '../model/duties.ts';
-import { STEPS } from '../tables/steps.ts';
+import { KINDS } from '../tables/steps.ts';
 import { startLines } from './core-lines.ts';
 import type { Device } from './device.ts';
 import { isInjected } from './expected-errors.ts';
@@ -16,7 +16,7 @@ export async function take(world: World, step: Step): Promise<void> {
   if (device === undefined) return;
   world.log('STEP', device.name, step);
   try {
-    await (STEPS[step.do].needs === 'nothing' ? act(device, step) : visit(device, step));
+    await (KINDS[step.do].needs === 'nothing' ? act(device, step) : visit(device, step));
   } catch (error) {
     if (!isInjected(device, error)) world.failed('call-works', error);
     device.kill();
@@ -26,7 +26,7 @@ export async function take(world: World, step: Step): Promise<void> {
   device.clockErrorMs = 0;
   device.disk.crash = undefined;
   device.disk.isFull = false;
-  for (const { disk } of world.devices) disk.writesToFailure = Infinity;
+  for (const { disk } of world.devices) disk.writesToFailure = disk.readsToFailure = Infinity;
   device.noteCalm();
 }
 
@@ -40,15 +40,16 @@ async function visit(device: Device, step: Step): Promise<void> {
   const uses = mannersOf(device.world, step);
   if (uses('clockDays')) await device.stop();
   device.clockErrorMs = (step.clockDays ?? 0) * DAY;
+  if (uses('failRead')) device.disk.readsToFailure = step.failRead ?? Infinity;
   if (uses('offline')) device.uplink.goOffline();
   device.noteCalm();
-  await (STEPS[step.do].needs === 'node' ? device.start() : device.open());
+  await (KINDS[step.do].needs === 'node' ? device.start() : device.open());
   if (!uses('hasty')) await stay(device, uses('soonMs') ? step.soonMs : STAY_MS);
   injectFaults(device, step);
   try {
     await act(device, step);
   } catch (error) {
-    if (!isInjected(device, error) || STEPS[step.do].needs === 'node') throw error;
+    if (!isInjected(device, error) || KINDS[step.do].needs === 'node') throw error;
   }
   await leave(device, step);
 }
@@ -89,7 +90,7 @@ function injectFaults(device: Device, step: Step): void {
 }
 
 async function act(device: Device, step: Step): Promise<void> {
-  const { needs, run } = STEPS[step.do];
+  const { needs, run } = KINDS[step.do];
   const { used } = device.world;
   const awaitBurst = mannersOf(device.world, step)('burst') && startLines(device, step, step.burst ?? 0);
   const result = await run(device, step, 0);
