@@ -4,7 +4,7 @@ import { wasDurable } from './core-reach.ts';
 import type { Excuse } from './excuses.ts';
 import type { Duty } from './gaps.ts';
 import type { Report } from './phone.ts';
-import { reportsOn, unspent } from './reports.ts';
+import { reportsAbout, reportsOn, unspent } from './reports.ts';
 
 const hasBlockedSigner = ({ ledger, reader, message }: Duty): boolean =>
   isSigned(ledger.settings) && reader.policies(message.tick).some(({ blocked }) => blocked.includes(message.by));
@@ -100,6 +100,20 @@ export const CORE_EXCUSES = {
         duty,
         reports.filter(({ code, peer }) => code === 'blocked' && peer === friend),
       );
+    },
+  },
+  'skipped-by-hour': {
+    class: 'limit',
+    isCore: true,
+    isTold: true,
+    manual: 'After your restart under `pass`, that can take later ones too, which `stranded` counts.',
+    applies(duty, { gaps }) {
+      const { ledger, message } = duty;
+      const reports = gaps.flatMap(({ from, to }) => {
+        const wasBlocked = to.policies(0, message.tick).some(({ blocked }) => blocked.includes(from));
+        return wasBlocked && from.startedAt > message.tick ? reportsAbout(duty, from, ['stranded'], to) : [];
+      });
+      return ledger.settings.pass !== undefined && unspent(duty, reports);
     },
   },
   'signer-blocked': {

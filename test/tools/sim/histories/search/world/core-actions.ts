@@ -40,7 +40,8 @@ function setTurnMs({ devices }: World, turnMs: number): void {
 /** The user closes the app right after a handler has returned, while further lines wait. */
 export async function closeAtLine(device: Device): Promise<unknown> {
   let closing: Promise<void> | undefined;
-  await runInHandler(device, () => void queueMicrotask(() => void (closing = device.startClosingApp())));
+  const close = (): void => void (closing = device.isOpen ? device.startClosingApp() : undefined);
+  await runInHandler(device, () => void queueMicrotask(close));
   return closing !== undefined && device.call(closing);
 }
 

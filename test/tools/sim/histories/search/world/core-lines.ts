@@ -157,6 +157,8 @@ function isExpected(device: Device, message: Message, line: Line, error: unknown
   if (String(error).includes('`hops` is 0')) return device.phone.policies(message.tick).some(({ hops }) => hops === 0);
   if (!isUnreachable(error))
     return isRefusal(error) || (line.odd === true && (device.version === 'strict' || message.isLocal === true));
+  // A change of trust takes effect before its write has ended.
+  device.glance();
   if (value === 'dropped-field') return schema === 'forgets';
   return (
     (value === 'offline' && !device.isDurable) ||
