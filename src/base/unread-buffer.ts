@@ -4,7 +4,7 @@
  *
  *     a reader takes it                  `release`
  *     its sender is blocked meanwhile    `missed`, unless it is known to be that person's own
- *     the buffer overflows               `lagged` at the next release, or else as part of `unheard`
+ *     the buffer overflows               `lagged`, or as part of `unheard` if the wait ends with one
  *     the wait ends                      `unheard`, which hands it back
  *     the process dies                   `lagged` at the next start, from the saved count
  *
@@ -72,16 +72,16 @@ export class UnreadBuffer<Message extends { readonly mark: Mark; readonly data: 
 
   /** Offers each message in order. @param take returns `false` to leave the message here */
   release(take: (message: Message) => boolean): void {
-    const count = this.#queue.takeLost();
-    if (count > 0) this.#port.report(laggedEvent(this.#port.kind, { count }));
+    this.#reportOverflow(this.#queue.takeLost());
     this.#drain((message) => void (take(message) || this.add(message)));
   }
 
   /** Reports the messages that are left. The event of the oldest one's mark also counts those that did not fit. */
   end(): readonly Message[] {
     const left: Message[] = [];
-    const overflow = this.#queue.takeLost();
-    this.#drain((message) => void (this.#port.needsReader(message) && left.push(message)));
+    this.#queue.takeLost();
+    const overflow = this.#drain((message) => void (this.#port.needsReader(message) && left.push(message)));
+    if (left.length === 0) this.#reportOverflow(overflow);
     for (const mark of new Set(left.map((message) => message.mark))) {
       const messages = left.filter((message) => message.mark === mark);
       this.#reportUnheard(mark, messages.length + (mark === left[0]?.mark ? overflow : 0), messages);
@@ -95,16 +95,26 @@ export class UnreadBuffer<Message extends { readonly mark: Mark; readonly data: 
     if (shouldReport(count)) this.#reportUnheard(message.mark, count, [message]);
   }
 
-  /** Each message is checked at its turn, since the reader of an earlier one may block its sender. */
-  #drain(each: (message: Message) => void): void {
+  /**
+   * Each message is checked at its turn, since the reader of an earlier one may block its sender.
+   * @returns how many messages that needed a reader had overflowed
+   */
+  #drain(each: (message: Message) => void): number {
+    const messages = this.#queue.takeAll();
+    const overflow = this.atRisk - messages.filter((message) => this.#port.needsReader(message)).length;
     let blocked = 0;
     this.atRisk = 0;
-    for (const message of this.#queue.takeAll()) {
+    for (const message of messages) {
       const counted = this.#port.dropIfBlocked(message);
       if (counted === undefined) each(message);
       else if (this.#port.needsReader(message)) blocked += counted.length;
     }
     if (blocked > 0) this.#port.blocked(blocked);
+    return overflow;
+  }
+
+  #reportOverflow(count: number): void {
+    if (count > 0) this.#port.report(laggedEvent(this.#port.kind, { count }));
   }
 
   #reportUnheard(mark: Mark, count: number, value: readonly Message[]): void {
