@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { fact, poke, refuse, save, wait, watch, type Bowl, type Effect } from '../../src/base/agent.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
+import { tokenHash } from '../../src/pals/invite-table.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
 import { ANN, BOB, CAT, DAN, kept, leeche, incarnationOf, NOW, steady, target } from './friends.ts';
 import { bowl as anyBowl } from './tiny-host.ts';
@@ -222,4 +223,19 @@ describe('pokes of peers', () => {
       { numRuns: 1_000 },
     );
   });
+});
+
+test.each([
+  ['a guest’s invite', true, CAT, false],
+  ['a friend’s invite, if already a friend', false, BOB, false],
+  ['a friend’s invite, if not yet a friend', false, CAT, true],
+])('a member of the group who redeems %s uses it up only for a gain', async (_, isGuest, peer, isUsed) => {
+  const token = new Uint8Array(16).fill(7);
+  const key = `/invite/${tokenHash(token)}`;
+  const invite = { group: 'club', isGuest, expiresMs: NOW + 1, people: 1, by: [] };
+  const verdict = async () => ({ refused: undefined, isMember: true });
+  const agent = new PalsAgent({ incarnation: incarnationOf(1), random: steady, limits: nodeLimits(), verdict });
+  const context = bowl(peer, new Map([...saved, [key, invite]]));
+  const effects = await agent.onPoke({ mark: 'pals-redeem', data: { token } }, context);
+  expect(effects).toEqual(isUsed ? expect.arrayContaining([expect.objectContaining({ type: 'save', key })]) : []);
 });

@@ -652,3 +652,9 @@ describe('maxPals', () => {
     expect(core.step(hello(BOB, { mine: { kind: 'hey', seq: 1 } }), NOW)).toEqual([greeted(BOB)]);
   });
 });
+
+test('a decline says bye to a stranger who has asked, and nothing to a target', () => {
+  const declined = (record: PalRecord) => ann([[BOB, record]]).step({ type: 'Decline', peer: BOB }, NOW);
+  expect(declined(leeche(1))).toContainEqual(sent(BOB, 'bye', NOW));
+  expect(declined(target(5))).toEqual([]);
+});

@@ -1,8 +1,11 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { nextTurn } from '#platform';
 import { expect, test } from '@jest/globals';
 import { HearsayError } from '../../../src/base/errors.ts';
 import type { RumorId } from '../../../src/base/ids.ts';
-import { restoreSeen } from '../../../src/store/seen/seen-export-import.ts';
+import { exportSeen, importSeen, restoreSeen } from '../../../src/store/seen/seen-export-import.ts';
 import type { SeenEntry, Store } from '../../../src/store/store.ts';
 
 /** Two commits. */
@@ -38,4 +41,18 @@ test('a restore that meets an invalid entry keeps all entries before it', async 
   const restored = restoreSeen({ append } as unknown as Store, 'notes', [...valid, { ...valid[0]!, hops: -1 }]);
   await expect(restored).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
   expect(kept.map(({ id }) => id)).toEqual(valid.map(({ id }) => id));
+});
+
+test('an import counts its lines, and the export then has each of them', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'hearsay-seen-'));
+  try {
+    const entries = [...'abc'].map((digit) => ({ ...ENTRIES[0]!, id: digit.repeat(64) }));
+    const lines = entries.map((entry) => JSON.stringify(entry));
+    expect([await importSeen(dir, 'notes', ['']), await importSeen(dir, 'notes', lines)]).toEqual([0, 3]);
+    const exported = [];
+    for await (const line of exportSeen(dir, 'notes')) exported.push(JSON.parse(line).id[0]);
+    expect(exported.sort()).toEqual([...'abc']);
+  } finally {
+    rmSync(dir, { recursive: true });
+  }
 });
