@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../base/clock.ts';
 import type { Host } from '../runtime/host/host.ts';
+import type { Subscriber } from '../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { RunningApp } from './running-app.ts';
@@ -110,12 +111,51 @@ export class ShutdownDrain {
       .then(() => network.dialsEnded(pals, withRedials)?.then(() => Promise.all(linked().map(answered))));
   }
 
-  /** Flushes all apps. Each reports its unacknowledged rumors as `undelivered`. */
+  /**
+   * Lets the apps handle the messages that have arrived, and leaves later ones in their logs for the next start. It
+   * precedes the refusal of calls, since a handler may answer a message, or pass it to another app.
+   * @returns `undefined` if no message waits
+   */
+  finishDeliveries(apps: ReadonlyMap<string, RunningApp>): Promise<void> | undefined {
+    const all = [...apps.keys()].flatMap((name) => this.#host.rumors(name) ?? []);
+    // A message that is not stored would not come again.
+    const suspend = (): void => all.forEach((rumors) => rumors.log && rumors.suspendDeliveries());
+    for (const app of apps.values()) if (app.awaitsDeliveries) this.#host.rumors(app.name)?.suspendDeliveries();
+    if (!all.some(({ isTaking, exchange }) => isTaking && !exchange.isHanded(exchange.last))) return void suspend();
+    return this.atMost((done) => this.#host.barrier(() => (suspend(), this.#host.barrier(done)))).then(suspend);
+  }
+
+  /** Ends the apps' operators, and waits for their last outputs. `undefined` if there is nothing to wait for. */
+  flushOperators(apps: readonly RunningApp[], handlerTimeoutMs: number): Promise<void> | undefined {
+    const flushes = apps.flatMap((app) => app.flushOperators() ?? []);
+    const extraMs = apps.some((app) => app.awaitsDeliveries) ? handlerTimeoutMs : 0;
+    if (flushes.length > 0) return this.whileShrinking((done) => void Promise.all(flushes).then(done), extraMs);
+    return undefined;
+  }
+
+  /**
+   * Makes all apps but the groups refuse calls.
+   * @param wasDelivering a handler may have outlasted {@link finishDeliveries}, and may still make a call
+   */
+  refuseCalls(apps: ReadonlyMap<string, RunningApp>, wasDelivering: boolean): void {
+    const refuse = (): void => apps.forEach((app) => app.isGroup || app.refusePokes());
+    if (wasDelivering) this.#host.barrier(refuse);
+    else refuse();
+  }
+
+  /** Flushes all apps. Each reports its unacknowledged rumors and its unsent facts as `undelivered`. */
   async drain(apps: ReadonlyMap<string, RunningApp>): Promise<void> {
-    const reason = 'not acknowledged within limits.closeTimeoutMs';
+    const report = (name: string, peer: PeerId, count: number, what: string): void => {
+      const reason = `${what} within limits.closeTimeoutMs`;
+      apps.get(name)?.report({ type: 'event', event: { name: 'undelivered', peer, count, reason } });
+    };
     for (const [name, left] of await this.flushAll([...apps.keys()]))
-      for (const [peer, count] of left)
-        apps.get(name)?.report({ type: 'event', event: { name: 'undelivered', peer, count, reason } });
+      for (const [peer, count] of left) report(name, peer, count, 'not acknowledged');
+    const behind = (name: string): readonly Subscriber[] => this.#host.agent(name)?.subscriptions.behind ?? [];
+    const sent = [...apps.keys()].flatMap(behind).map((one) => new Promise<void>((done) => one.afterBacklog(done)));
+    if (sent.length > 0) await this.atMost((done) => void Promise.all(sent).then(done));
+    for (const name of apps.keys())
+      for (const { peer, unsent } of behind(name)) report(name, peer, unsent, 'facts not sent');
     await this.#saveConfirmations(apps);
   }
 

@@ -38,7 +38,7 @@ export class Subscriber {
   #waiting: OutgoingFact[] = [];
   #endings: ((how: Ending) => void)[] = [];
   #ending: Ending = 'left';
-  #afterBacklog: (() => void) | undefined;
+  #afterBacklog: (() => void)[] = [];
   /**
    * A token for the run of the agent that accepted the subscription. If the agent has restarted since, the token
    * differs, and its `onLeave` is not called.
@@ -64,6 +64,11 @@ export class Subscriber {
 
   get ended(): boolean {
     return this.#state === 'ended';
+  }
+
+  /** The number of facts that wait for room on the link. */
+  get unsent(): number {
+    return this.#waiting.length;
   }
 
   get isRemote(): boolean {
@@ -96,16 +101,14 @@ export class Subscriber {
     this.onDrained();
   }
 
-  /** Calls back once no fact waits for the link, or the subscription has ended. One caller at a time. */
+  /** Calls back once no fact waits for the link, or the subscription has ended. */
   afterBacklog(done: () => void): void {
     if (this.#waiting.length === 0) done();
-    else this.#afterBacklog = done;
+    else this.#afterBacklog.push(done);
   }
 
   #backlogGone(): void {
-    const done = this.#afterBacklog;
-    this.#afterBacklog = undefined;
-    done?.();
+    for (const done of this.#afterBacklog.splice(0)) done();
   }
 
   /** Opens the subscription once the agent has accepted it. Does nothing if it ended meanwhile. */
@@ -163,6 +166,11 @@ export class Subscriptions {
       set.delete(subscriber);
       if (set.size === 0 && this.#byPath.get(path) === set) this.#byPath.delete(path);
     });
+  }
+
+  /** The subscribers for whom facts wait, since their link is full. */
+  get behind(): readonly Subscriber[] {
+    return [...this.#byPath.values()].flatMap((set) => [...set].filter(({ unsent }) => unsent > 0));
   }
 
   /** Whether a peer subscribes to one of these paths, or has asked to. */

@@ -119,3 +119,15 @@ test.each(['the journal', 'a saved value'])('a close ends a start whose read of 
   await closed;
   expect(await started).toMatchObject({ code: 'HEARSAY_CLOSED' });
 });
+
+test('a start whose read hangs rejects in the end, and can be repeated', async () => {
+  const { town, ann, bob, lines, startNode } = await backlog();
+  await startNode();
+  breakReads(ann, hang, 1);
+  const start = ann.run().catch((error: unknown) => error);
+  await town.pass(120_000);
+  expect(await town.until(start)).toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  await town.until(ann.run());
+  await town.meet(bob);
+  expect(linesOf(bob)).toEqual(lines);
+});
