@@ -31,12 +31,12 @@ export class TrustOrder {
   apply(change: () => Promise<void>): Promise<void> {
     const earlier = this.#settled;
     const apps = this.#port.apps();
-    const busy = apps.filter((app) => app.hasUnsent && !app.trust.isCovered);
+    const busy = apps.filter((app) => app.hasUnsent && !app.barriers.isCovered);
     const flushes = busy.flatMap((app) => app.flushOfCalls() ?? []);
     if (busy.length > 0) this.#port.holdPals(() => earlier.then(() => this.#send(busy, flushes)));
     const changed = change();
     this.#settled = Promise.allSettled([earlier, changed]).then(() => undefined);
-    for (const app of apps) app.trust.awaitChange(this.#settled);
+    for (const app of apps) app.barriers.awaitChange(this.#settled);
     return changed;
   }
 

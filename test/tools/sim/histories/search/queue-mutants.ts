@@ -82,7 +82,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'stop-leaves-rumors': {
     fault: 'A stop during a write saves the last events without their messages.',
     rows: ['writeMs=500'],
-    changes: [['runtime/host/rumors/agent-rumors.ts', 'this.#isStopped && this.#isWriting', 'false']],
+    changes: [['runtime/host/rumors/agent-rumors.ts', "isStopped && this.#write !== 'idle'", 'false']],
   },
   'start-skips-failed-read': {
     fault: "A failed read at an app's start drops the messages of that write.",
@@ -122,7 +122,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'line-overtakes-block': {
     fault: 'A line overtakes a change of trust that nobody has awaited.',
     rows: ['farewell'],
-    changes: [[ORDER, 'app.trust.awaitChange(this.#settled)', NOTHING]],
+    changes: [[ORDER, 'app.barriers.awaitChange(this.#settled)', NOTHING]],
   },
   'returned-line-overtakes-block': {
     fault: 'The message that a handler returns overtakes a block which the handler has called.',
@@ -137,7 +137,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'later-goodbyes-lost': {
     fault: 'Of several goodbyes, each before its change of trust, only the first arrives.',
     rows: ['toAll=true'],
-    changes: [[ORDER, '!app.trust.isCovered', '!app.trust.isChanging']],
+    changes: [[ORDER, '!app.barriers.isCovered', '!app.barriers.isChanging']],
   },
   'bar-holds-up-everybody': {
     fault: 'While an app has yet to kick a barred friend, it sends nothing to the others.',
@@ -209,7 +209,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'returned-line-holds-goodbye': {
     fault: "A handler's goodbye waits behind the message that it returns, and so behind its block.",
     rows: ['inHandler=true'],
-    changes: [[RUNNER, 'this.#pause.yields', 'false']],
+    changes: [[RUNNER, "this.#loop.phase === 'yielding'", 'false']],
   },
   'rejected-call-leaves': {
     fault: 'The late output of a call that a failed write has rejected is published.',
@@ -224,7 +224,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'last-write-fails-silently': {
     fault: "A write that fails after an app's stop loses a target's events without a trace.",
     rows: ['writeMs=500', 'closeTimeoutMs', 'failWrite'],
-    changes: [[RUNNER, 'this.#stopped && isOwnTask(event)', 'false']],
+    changes: [[RUNNER, 'this.#isStopped && isOwnTask(event)', 'false']],
   },
   'blocked-follower-forgotten': {
     fault: "A blocked follower's waiting lines reach a slow agent after a crash.",

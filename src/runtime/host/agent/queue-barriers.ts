@@ -1,12 +1,18 @@
 /**
- * The barriers in one app's event queue that keep its calls and the changes of trust in the program's order. The app
- * handles no event behind a barrier before that opens. trust-order.ts has the other side.
+ * The barriers in one agent's event queue. The agent handles no event behind a barrier before that opens, also across a
+ * restart, so the queue has reached at most one that is closed. The first two kinds keep an app's calls and the changes
+ * of trust in the program's order, and trust-order.ts has the other side.
+ *
+ *     kind      opens once
+ *     change    the friend graph has applied the change
+ *     drain     the earlier events are on disk, and their messages have left
+ *     read      the earlier events are on disk, and the callback has settled
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { isOwnCall, type AgentInput } from './event.ts';
+import { isOwnCall, type AgentInput, type EventCallback } from './event.ts';
 import type { EventQueue } from './event-queue.ts';
 
-export interface TrustBarriersPort {
+export interface QueueBarriersPort {
   readonly our: PeerId;
   readonly queue: Pick<EventQueue, 'lastOwnCall' | 'hasOwnCall'>;
   enqueue(event: AgentInput): void;
@@ -18,8 +24,7 @@ export interface TrustBarriersPort {
 }
 
 interface Barrier {
-  /** The change of the friend graph that it waits for. Without one, it waits for the app's earlier events. */
-  change?: Promise<void>;
+  readonly kind: 'change' | 'drain' | 'read';
   isOpen: boolean;
 }
 
@@ -31,28 +36,24 @@ interface ChangeBarrier extends Barrier {
   askedIn: AgentInput | undefined;
 }
 
-export class TrustBarriers {
-  readonly #port: TrustBarriersPort;
+export class QueueBarriers {
+  readonly #port: QueueBarriersPort;
   /** The closed barrier that the queue has reached. */
   #reached: Barrier | undefined;
   /** That of the newest change, until it opens. */
   #newest: ChangeBarrier | undefined;
 
-  constructor(port: TrustBarriersPort) {
+  constructor(port: QueueBarriersPort) {
     this.#port = port;
   }
 
-  get isHolding(): boolean {
-    return this.#reached !== undefined;
+  /** The kind of the barrier at which the queue waits. */
+  get reached(): Barrier['kind'] | undefined {
+    return this.#reached?.kind;
   }
 
   get isChanging(): boolean {
     return this.#newest !== undefined;
-  }
-
-  /** Whether the app waits for nothing but its own write. */
-  get isDraining(): boolean {
-    return this.#reached !== undefined && this.#reached.change === undefined;
   }
 
   /** Whether a change is on its way, and the app has made no call since. A further change shares its barrier. */
@@ -64,7 +65,8 @@ export class TrustBarriers {
   /** Makes later events wait for `change`, which settles after all earlier changes, and never rejects. */
   awaitChange(change: Promise<void>): void {
     const shared = this.isCovered ? this.#newest : undefined;
-    const barrier = shared ?? { change, lastCall: this.#port.queue.lastOwnCall, askedIn: undefined, isOpen: false };
+    const lastCall = this.#port.queue.lastOwnCall;
+    const barrier = shared ?? { kind: 'change', change, lastCall, askedIn: undefined, isOpen: false };
     barrier.change = change;
     barrier.askedIn = this.#port.current();
     this.#newest = barrier;
@@ -74,8 +76,22 @@ export class TrustBarriers {
 
   /** Makes later events wait until the earlier ones are on disk, and their messages have left. */
   drain(): void {
-    const barrier = { isOpen: false };
+    const barrier: Barrier = { kind: 'drain', isOpen: false };
     this.#enqueue(barrier, () => this.#port.afterTurn(() => this.#open(barrier)));
+  }
+
+  /**
+   * Makes later events wait while `read` runs, which begins once all earlier events are on disk.
+   * @param overtakes does not wait for the deliveries to a target, which later own events would pass
+   */
+  async whileReading<T>(read: () => Promise<T>, overtakes = false): Promise<T> {
+    const barrier: Barrier = { kind: 'read', isOpen: false };
+    try {
+      await new Promise((answer) => this.#enqueue(barrier, answer, overtakes));
+      return await read();
+    } finally {
+      this.#open(barrier);
+    }
   }
 
   /**
@@ -90,17 +106,10 @@ export class TrustBarriers {
     return isOwnCall(event, this.#port.our) || (lastCall && this.#port.queue.hasOwnCall(lastCall)) ? undefined : change;
   }
 
-  #enqueue(barrier: Barrier, answer?: () => void): void {
+  #enqueue(barrier: Barrier, answer?: EventCallback, overtakes = true): void {
     const before = (): void => void (this.#reached = barrier.isOpen ? undefined : barrier);
-    const src = this.#port.our;
-    this.#port.enqueue({
-      handler: 'barrier',
-      overtakes: true,
-      isOfTrust: true,
-      src,
-      before,
-      ...(answer && { answer }),
-    });
+    const [src, isOfTrust] = [this.#port.our, barrier.kind !== 'read'];
+    this.#port.enqueue({ handler: 'barrier', overtakes, isOfTrust, src, before, ...(answer && { answer }) });
   }
 
   #open(barrier: Barrier): void {
