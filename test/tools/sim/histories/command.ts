@@ -131,7 +131,7 @@ async function run(root: string, values: Values, name: string | undefined): Prom
   const endMs = Date.now() + Number(values.minutes ?? Infinity) * 60_000;
   if (!(endMs > Date.now())) throw new RangeError('--minutes takes a number above 0.');
   const summary = new Summary();
-  const real = await Pool.open(root, [], release);
+  const real = await Pool.open(root, undefined, release);
   const pool = mutant === undefined ? real : await Pool.open(root, mutant.changes, release).catch(closing(real));
   const runSeed = async (seed: number): Promise<Result> => {
     if (mutant === undefined) return pool.run({ ...job, seed });

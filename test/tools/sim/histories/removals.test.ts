@@ -6,7 +6,7 @@ import { ROOT } from './expect-to-hold.ts';
 import { Pool } from './pool.ts';
 
 let pool: Pool;
-beforeAll(async () => void (pool = await Pool.open(ROOT, [], FOURTH)));
+beforeAll(async () => void (pool = await Pool.open(ROOT, undefined, FOURTH)));
 afterAll(() => pool.close());
 
 test.each(firstOrFurther([600_100_001, 600_100_002, 600_100_005, 641_100_100]))(

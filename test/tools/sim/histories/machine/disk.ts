@@ -34,6 +34,8 @@ export class Disk {
   /** Runs ahead of each write of a living process. */
   beforeWrite: () => void = () => undefined;
   beforeRead: () => void = () => undefined;
+  /** Runs as a write fails. */
+  onFailure: () => void = () => undefined;
   /** Sees each value that goes to the database. */
   onWrite: (value: Uint8Array) => void = () => undefined;
 
@@ -84,6 +86,7 @@ export class Disk {
     const failsOnce = this.writesToFailure === 0;
     this.hasFailedOnce ||= failsOnce;
     const fails = failsOnce || (this.isFull && needsRoom);
+    if (fails) this.onFailure();
     if (fails && !this.#isFailing) this.outages += 1;
     this.#isFailing = fails;
     if (fails) return Promise.reject(Object.assign(new Error('No space left on device'), { code: 'ENOSPC' }));

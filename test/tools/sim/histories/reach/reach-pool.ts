@@ -1,4 +1,5 @@
 /** Bundles the search of reach, with the sources of release 0.11 beside today's. */
+import { INVARIANTS } from '../invariants.ts';
 import { Pool, type Change } from '../pool.ts';
 import type { Job, Result } from './worker.ts';
 
@@ -25,7 +26,7 @@ const SEAMS: readonly Change[] = [
 ];
 
 /** @param changes make a mutant */
-export function openReach(root: string, changes: readonly Change[] = []): Promise<ReachPool> {
+export function openReach(root: string, changes: readonly Change[] = INVARIANTS): Promise<ReachPool> {
   const ofRelease = SEAMS.map((seam) => ({ ...seam, isOfRelease: true }));
   return Pool.open<Job, Result>(root, [...SEAMS, ...ofRelease, ...changes], RELEASE, PROGRAM);
 }

@@ -18,6 +18,8 @@ export interface Outcome {
   readonly stepsTaken: number;
   /** The rows that have taken effect. A small bound counts only if it was reached. */
   readonly features: readonly string[];
+  /** See world/places.ts. */
+  readonly cells: readonly string[];
   /** The number of duties that were kept, broken, or excused under each name. */
   readonly duties: Readonly<Record<string, number>>;
   /** See `falseAlarms`. */
@@ -67,6 +69,7 @@ export async function run(history: History, isLogged: boolean = false): Promise<
     violation: ledger.violation,
     stepsTaken,
     features,
+    cells: [...world.cells],
     duties,
     falseAlarms: alarms,
     diskCounts,

@@ -29,6 +29,8 @@ interface Port {
   emitted(line: Line): void;
   /** An own line leaves `outgoing` with other data, in a new object. */
   rewritten(line: Line): void;
+  /** A line has entered an operator that delays it for this long. */
+  waits(operator: 'incoming' | 'outgoing', ms: number): void;
   declined(line: Line): void;
   unaccepted(line: Line): void;
 }
@@ -36,6 +38,11 @@ interface Port {
 export function interceptorsOf(setup: Setup, port: Port): object {
   const declines = ({ data }: Message): boolean => isOdd(data, port.declined);
   const enters = tap<Message>(({ data }) => port.delayed(data as Line));
+  const delays = (operator: 'incoming' | 'outgoing'): Operator =>
+    pipe(
+      tap(() => port.waits(operator, DELAY_MS)),
+      delay(DELAY_MS),
+    );
   const awaits = concatMap((message: Message) => Promise.resolve(message));
   const lookUp = (message: Message) => (isOdd(message.data) ? Promise.resolve(message) : of(message));
   const delaysOdd = concatMap((message: Message) =>
@@ -46,7 +53,7 @@ export function interceptorsOf(setup: Setup, port: Port): object {
     awaits: pipe(enters, awaits),
     looksUp: pipe(enters, concatMap(lookUp)),
     delaysOdd: pipe(enters, delaysOdd),
-    delays: pipe(enters, delay(DELAY_MS)),
+    delays: pipe(enters, delays('incoming')),
     filters: filter((message) => !declines(message)),
     throws: tap((message) => throwIf(declines(message))),
     retries: pipe(
@@ -69,7 +76,7 @@ export function interceptorsOf(setup: Setup, port: Port): object {
       concatMap(({ mark, data }: Message) => timer(DELAY_MS / 10).pipe(map(() => ({ mark, data: edited(data) })))),
       tap(({ data }) => port.rewritten(data as Line)),
     ),
-    delays: delay(DELAY_MS),
+    delays: delays('outgoing'),
     filters: filter(({ data }) => !isOdd(data)),
     throws: tap(({ data }) => throwIf(isOdd(data))),
     local: map((message) => (isOdd(message.data) ? { ...message, hops: 0 } : message)),

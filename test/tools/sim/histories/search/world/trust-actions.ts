@@ -9,6 +9,7 @@ import { whosOf } from './core-app.ts';
 import type { Device } from './device.ts';
 import { isRefusal } from './expected-errors.ts';
 import { sayAtOnce } from './message-actions.ts';
+import { noteCells } from './places.ts';
 import { STAY_MS } from './world.ts';
 
 /** Puts a person on a list or takes them off it. It takes the first candidate if `whom` is none. */
@@ -51,7 +52,10 @@ export function block(device: Device, step: Step): Promise<unknown> {
   const { pals } = device.node;
   const signers = device.replies.flatMap(({ by, isMine }) => (by && !isMine ? by : []));
   const known = [...pals.blocked(), ...pals.targets(), ...signers, ...(device.core ? device.node.peers : [])];
-  return toggle(device, step, 'blocked', known, (id, isOn) => pals[isOn ? 'block' : 'unblock'](id));
+  return toggle(device, step, 'blocked', known, (id, isOn) => {
+    if (isOn) noteCells(device, 'a block');
+    return pals[isOn ? 'block' : 'unblock'](id);
+  });
 }
 
 export function part(device: Device, step: Step): Promise<unknown> {

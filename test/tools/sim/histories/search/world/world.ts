@@ -23,6 +23,8 @@ export class World {
   readonly relays: Relay[] = [];
   /** The steps and manners that have taken effect. */
   readonly used = new Set<string>();
+  /** See places.ts. */
+  readonly cells = new Set<string>();
   readonly lines: string[] = [];
   readonly #isLogged: boolean;
 
