@@ -101,6 +101,7 @@ async function shrunk(failing: History, fails: (history: History) => boolean): P
       violation,
       stepsTaken: history.steps.length,
       features: [],
+      cells: [],
       duties: {},
       falseAlarms: [],
       diskCounts: { reads: {}, writes: {} },
