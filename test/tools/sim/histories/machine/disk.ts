@@ -29,6 +29,8 @@ export class Disk {
   failedReads = 0;
   /** How often a write has failed after one that had worked. */
   outages = 0;
+  /** Whether the last write has failed. */
+  isFailing = false;
   /** How long a write takes. A process that is killed meanwhile writes nothing. */
   writeMs = 0;
   /** Runs ahead of each write of a living process. */
@@ -38,8 +40,6 @@ export class Disk {
   onFailure: () => void = () => undefined;
   /** Sees each value that goes to the database. */
   onWrite: (value: Uint8Array) => void = () => undefined;
-
-  #isFailing = false;
 
   constructor(original?: Disk) {
     this.entries = new Map(original?.entries);
@@ -87,8 +87,8 @@ export class Disk {
     this.hasFailedOnce ||= failsOnce;
     const fails = failsOnce || (this.isFull && needsRoom);
     if (fails) this.onFailure();
-    if (fails && !this.#isFailing) this.outages += 1;
-    this.#isFailing = fails;
+    if (fails && !this.isFailing) this.outages += 1;
+    this.isFailing = fails;
     if (fails) return Promise.reject(Object.assign(new Error('No space left on device'), { code: 'ENOSPC' }));
     const { crash } = this;
     if (crash === undefined || (crash.writesLeft -= 1) > 0) return Promise.resolve(change());

@@ -56,6 +56,8 @@ interface Crash {
   readonly atMs: number;
   /** It came between two writes of one turn, and not while the node was idle. */
   readonly isAtWrite: boolean;
+  /** The last write had failed, and was not repeated yet. */
+  readonly isAfterFailure: boolean;
   /** The friends' lines that waited in `incoming`, or for an Observable of `onAgent`. */
   readonly delayed: readonly Message[];
 }

@@ -90,10 +90,9 @@ function isKnownSender({ choices }: Ledger, reader: Phone, line: Message, sender
   const isBreak = ({ name, peer }: Report): boolean =>
     name === 'store-failed' || (name.endsWith('-down') && peer === sender);
   const breaks = [...reader.reports.filter(isBreak).map(({ tick }) => tick), ...reader.openings];
-  const hasFailedSince = reader.reported(['store-failed'], blockedAt) > 0;
   return (
     !breaks.some((tick) => tick > line.tick && tick < blockedAt) &&
-    !reader.crashes.some(({ tick, isAtWrite }) => tick > blockedAt && (isAtWrite || hasFailedSince))
+    !reader.crashes.some(({ tick, isAtWrite, isAfterFailure }) => tick > blockedAt && (isAtWrite || isAfterFailure))
   );
 }
 
