@@ -53,6 +53,7 @@ export const CORE_FINDINGS = {
     'arrives',
     { handlerOfBob: 'slow' },
     BURST,
+    { ...leaves('Bob'), killed: true },
     { do: 'update', by: 'Bob', version: 'strict' },
     at('Bob', 'visit'),
   ),
@@ -179,16 +180,14 @@ export const CORE_FINDINGS = {
     { graph: 'triangle', addressed: 'lines', outgoingOfAnn: 'rebuilds' },
     { do: 'say', by: 'Ann', burst: 40, count: 70 },
   ),
-  'last-delivery-unreported': {
-    ...found(
-      'arrives',
-      { incomingOfCat: 'delays' },
-      { do: 'say', by: 'Cat', offline: true },
-      { do: 'say', by: 'Bob', stays: true },
-      leaves('Cat'),
-    ),
-    seed: 110_320,
-  },
+  'last-delivery-unreported': found(
+    'arrives',
+    { incomingOfBob: 'delays', writeMsOfBob: 500, hops: 1 },
+    at('Ann', 'say', { briefMs: 600, unawaited: true }),
+    at('Ann', 'say', { briefMs: 300 }),
+    at('Ann', 'tick', { briefMs: 300 }),
+    at('Bob', 'closeApp'),
+  ),
   'failed-block-stays': {
     ...found(
       'arrives',
@@ -233,10 +232,9 @@ export const CORE_FINDINGS = {
   ),
   'stream-ends-early': found(
     'arrives',
-    { formOfAnn: 'stream' },
-    { do: 'visit', by: 'Ann', offline: true, burst: 40 },
-    { do: 'label', by: 'Bob', burst: 12, stays: true },
-    leaves('Ann'),
+    { formOfBob: 'stream', writeMsOfBob: 500 },
+    at('Ann', 'say', { briefMs: 600 }),
+    at('Bob', 'closeApp'),
   ),
   'evicted-in-delivery-is-passed': {
     ...found(
