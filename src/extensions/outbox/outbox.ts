@@ -363,7 +363,7 @@ export class Outbox implements HostOutbox {
     const before = this.#records.apps.get(topic);
     // An object's earlier subscribers have its log, and the outbox begins with their backlogs.
     const greeted = (): readonly PeerId[] =>
-      app.log === undefined ? [] : this.#audiences.pals.filter((pal) => app.hasBacklog(pal));
+      app.log === undefined || !app.cursor.isNew ? [] : this.#audiences.pals.filter((pal) => app.hasBacklog(pal));
     const record: AppRecord = before ?? {
       tell: config.tell,
       greeted: greeted(),
