@@ -16,6 +16,11 @@ export function isUndone(error: Error | undefined): boolean {
   return (error as HearsayError | undefined)?.code === 'HEARSAY_STORE_FAILED';
 }
 
+/** Whether an event has failed for a reason that a later start would not meet. A handler would throw again. */
+export function isUnhandled(error: Error | undefined): boolean {
+  return isUndone(error) || (error as HearsayError | undefined)?.code === 'HEARSAY_CLOSED';
+}
+
 export function overloaded(field: string, message: string, value: number): HearsayError {
   return new HearsayError('HEARSAY_OVERLOADED', { field, message, value });
 }
