@@ -379,6 +379,10 @@ export class Outbox implements HostOutbox {
       // Its first answers have lacked the items in its quarantine.
       if (before.hasItems === false) Object.assign(record, { greeted: [], partly: [] });
     }
+    if (app.answersWatches !== (record.answersWatches === true)) {
+      Object.assign(record, { answersWatches: app.answersWatches }, app.answersWatches && { greeted: [], partly: [] });
+      this.#records.appChanged(topic);
+    }
     this.#records.apps.set(topic, Object.assign(record, { name: app.name, hasItems: app.hasItems, tell: config.tell }));
     const uploads = this.#uploadsOf(topic);
     attached.parts ??= {

@@ -127,6 +127,10 @@ export class AppView implements AppOutbox {
     this.#port.trustChanged();
   }
 
+  refused(pal: PeerId): void {
+    this.#port.writer()?.refused(pal);
+  }
+
   answer(to: PeerId, id: string, body: Uint8Array, hops: number, isTracked = false): boolean {
     if (this.#app.answered(to, id, body, hops)) return true;
     if (!isTracked && !this.#app.isSubscriber(to))
@@ -161,7 +165,7 @@ export class AppView implements AppOutbox {
     const found = new Map<PeerId, WhyNot>();
     if (writer === undefined || !writer.app.isTelling) return found;
     const isGathered = writer.isGathering && this.#isServed && !this.#port.rounds.isFull;
-    for (const pal of this.#app.cursor.readersToCome(halfOf(half), writer.admitted))
+    for (const pal of this.#app.cursor.readersToCome(halfOf(half), [...writer.accepted]))
       found.set(pal as PeerId, isGathered ? 'gathering' : this.#hindrance);
     for (const pal of this.#app.offers.readersToCome(half)) found.set(pal, this.#hindrance);
     for (const stem of this.#unsentStems) if (stem.id.startsWith(half)) found.set(stem.to, this.#hindrance);

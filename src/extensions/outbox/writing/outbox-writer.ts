@@ -171,6 +171,7 @@ export class OutboxWriter {
       this.#eraseBodies(sessions),
       this.#postBoxes(sessions, isRetry),
     ]);
+    for (const app of apps) await app.askFirst(sessions);
     for (const app of apps)
       outcomes.push(await app.writeRumors(sessions, this.#isClosing), await app.writeLateAnswers(sessions));
     for (const app of apps) outcomes.push(await app.writeOffers(sessions), await backupWriter.write(app, sessions));

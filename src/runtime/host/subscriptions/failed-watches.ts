@@ -8,7 +8,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { Alarm } from '../../../base/util/alarm.ts';
 
 /** The same as a subscriber waits after a kick. */
-const RETRY_MS = 15_000;
+export const WATCH_RETRY_MS = 15_000;
 
 export class FailedWatches {
   readonly #clock: Clock;
@@ -28,7 +28,7 @@ export class FailedWatches {
 
   add(peer: PeerId): void {
     this.#peers.add(peer);
-    this.#alarm.set(this.#clock.now() + RETRY_MS);
+    this.#alarm.set(this.#clock.now() + WATCH_RETRY_MS);
   }
 
   stop(): void {
