@@ -59,6 +59,10 @@ export class AppView implements AppOutbox {
     return written + this.#port.uploads.references.unconfirmed + this.#port.mailWriter.unconfirmed(this.#app);
   }
 
+  get isAboutToTake(): boolean {
+    return this.#mayUpload && this.#port.writer()?.isBehind === true;
+  }
+
   get hasUnsentStems(): boolean {
     return this.#unsentStems.length > 0;
   }
@@ -91,8 +95,7 @@ export class AppView implements AppOutbox {
   }
 
   reaches(pal: PeerId): boolean {
-    const { records, rounds, links } = this.#port;
-    return records.contacts.relaysOf(pal).length > 0 && !rounds.isFull && (this.#isServed || links.has('connecting'));
+    return this.#port.records.contacts.relaysOf(pal).length > 0 && this.#mayUpload;
   }
 
   hasUnread(pal: PeerId): boolean {
@@ -196,6 +199,10 @@ export class AppView implements AppOutbox {
 
   get #isServed(): boolean {
     return this.#port.links.has('ready');
+  }
+
+  get #mayUpload(): boolean {
+    return !this.#port.rounds.isFull && (this.#isServed || this.#port.links.has('connecting'));
   }
 
   /** A message is `at-keeper` only at a relay where this pal reads. */

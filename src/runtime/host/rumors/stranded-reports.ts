@@ -45,7 +45,8 @@ export class StrandedReports {
     if (count === 0) return;
     const { keepsRumors, friends } = this.#port;
     const isHasty = exchange.fates.isRunUnsent && keepsRumors && !friends.isAlone() && !friends.hasBackedOff();
-    this.#port.report({ type: 'event', event: strandedEvent(isHasty ? 'closed-unheard' : 'closed', count) });
+    const isUntaken = outbox?.isAboutToTake === true && count > outbox.unconfirmed;
+    this.#port.report({ type: 'event', event: strandedEvent(isHasty || isUntaken ? 'closed-unheard' : 'closed', count) });
   }
 
   #report(stranded: Stranded): void {
