@@ -119,7 +119,7 @@ export class Outbox implements HostOutbox {
     this.#mailWriter = mailWriter;
     this.#mailReader = new MailReader({
       ...shared,
-      isReadingOutboxes: () => this.#reader.isBusy,
+      isReadingOutboxes: (app) => this.#reader.isBusyFor(app),
       rested: () => this.#onRead(true),
     });
     this.#backupWriter = new BackupWriter({ ...shared, evicted: (code) => this.#evicted(code) });

@@ -70,7 +70,11 @@ export class TruncationPlan {
 
   /** Whether the truncation would still drop a rumor that the outbox or the running app has yet to take. */
   get mustWait(): boolean {
-    return this.#exchange.handed < this.#lastUnhandled || hasAny(this.#untaken, (number) => this.#isUntaken(number));
+    return this.waitsForApp || hasAny(this.#untaken, (number) => this.#isUntaken(number));
+  }
+
+  get waitsForApp(): boolean {
+    return this.#exchange.handed < this.#lastUnhandled;
   }
 
   /** Whether it would drop an own rumor of which nobody has a copy. */

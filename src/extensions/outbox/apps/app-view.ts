@@ -72,7 +72,7 @@ export class AppView implements AppOutbox {
   }
 
   get hasRead(): boolean {
-    if (this.#port.reader.isBusy || !this.#isServed || !this.#app.isTaking) return false;
+    if (this.#port.reader.isBusyFor(this.#app) || !this.#isServed || !this.#app.isTaking) return false;
     const positions = this.#heard().map(([, position]) => position);
     const isWhole = ({ wanted, again }: ReadPosition): boolean => wanted.length === 0 && again?.hasGap !== true;
     return positions.some((position) => position.serial > 0 && isWhole(position));
@@ -102,7 +102,7 @@ export class AppView implements AppOutbox {
     const { records, reader } = this.#port;
     if (records.contacts.of(pal).secret === undefined) return false;
     const position = records.writers.get(pal)?.positions[contextOf('rumors', this.#app.topic)];
-    return !this.#isServed || reader.isBusy || reader.hasFailed || position?.held !== undefined;
+    return !this.#isServed || reader.isBusyFor(this.#app) || reader.hasFailed || position?.held !== undefined;
   }
 
   /** Reading has come to rest, or a relay has come or gone. */
@@ -224,7 +224,8 @@ export class AppView implements AppOutbox {
     const { reader, rounds, links } = this.#port;
     if (links.areOutdated) return false;
     const isAboutTo = !isAway && (!this.#isServed || rounds.isDue || reader.hasFailed || links.isAwaiting);
-    return isAboutTo || reader.isBusy || this.#port.mailReader.isBusy || rounds.isRunning || this.#hasUnwritten;
+    const isReading = reader.isBusyFor(this.#app) || this.#port.mailReader.isBusy;
+    return isAboutTo || isReading || rounds.isRunning || this.#hasUnwritten;
   }
 
   /** Work that waits for an absent or full relay counts, such as taking back a barred friend's envelopes. */
@@ -234,7 +235,7 @@ export class AppView implements AppOutbox {
     const isMirrored = (chain: OwnChain): boolean =>
       keepers.length === 0 ? chain.isConfirmed : keepers.some((keeper) => chain.isAt(keeper));
     if (![...records.chains.values()].every(isMirrored) || redemptions.hasUnposted) return true;
-    return this.#isDue || this.#app.isRecovering || this.#port.writer()?.hasCutShort === true;
+    return this.#isDue || this.#app.isExtending || this.#app.isRecovering || this.#port.writer()?.hasCutShort === true;
   }
 
   get #hindrance(): WhyNot {

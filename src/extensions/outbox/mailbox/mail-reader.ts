@@ -22,7 +22,7 @@ export interface MailReaderPort extends Pick<OutboxPort, 'host' | 'clock'> {
   areAll(sessions: readonly KeeperSession[]): boolean;
   apps(): readonly AttachedApp[];
   /** Outboxes come first, since they bring blocks, tombstones, and the keys of the user's other devices. */
-  isReadingOutboxes(): boolean;
+  isReadingOutboxes(app: AttachedApp): boolean;
   /** Some pokes have been read. */
   rested(): void;
 }
@@ -84,7 +84,7 @@ export class MailReader {
   #due(): readonly (readonly [PeerId, readonly Unread[]])[] {
     const { mail } = this.#port.records;
     const sessions = this.#port.sessions();
-    if (this.#isClosed || mail.all.size === 0 || sessions.length === 0 || this.#port.isReadingOutboxes()) return [];
+    if (this.#isClosed || mail.all.size === 0 || sessions.length === 0) return [];
     if (sessions.some((one) => !this.#sessions.includes(one))) this.#postponed = new WeakSet();
     this.#sessions = sessions;
     const takers = this.#takers();
@@ -100,6 +100,7 @@ export class MailReader {
 
   #takers(): readonly Taker[] {
     return this.#port.apps().flatMap((app) => {
+      if (this.#port.isReadingOutboxes(app)) return [];
       const kinds = KINDS.filter(({ mark }) => app.isTaking && app.takesPoke(mark));
       return kinds.map((kind) => ({ ...kind, app, tag: tagOf(app.topic, kind.mark) }));
     });

@@ -65,7 +65,7 @@ export class StemSurveyor {
 
   get #isReading(): boolean {
     const { reader, mailReader, links } = this.#port;
-    return reader.isBusy || mailReader.isBusy || (links.has('connecting') && !links.has('ready'));
+    return reader.isBusyFor(this.#app) || mailReader.isBusy || (links.has('connecting') && !links.has('ready'));
   }
 
   get #isRead(): boolean {
