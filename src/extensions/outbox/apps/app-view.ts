@@ -46,6 +46,8 @@ export class AppView implements AppOutbox {
   readonly #port: AppViewPort;
   /** The friends whose first answers did not fit their outboxes, as of the last rest of reading. */
   #toMeet: readonly (readonly [PeerId, ReadPosition])[] = [];
+  /** Likewise, those at whose outboxes an absent body holds up the reader. */
+  #holding: readonly (readonly [PeerId, ReadPosition])[] = [];
   #wasTaking = true;
 
   constructor(app: AttachedApp, port: AppViewPort) {
@@ -78,8 +80,15 @@ export class AppView implements AppOutbox {
     return positions.some((position) => position.serial > 0 && isWhole(position));
   }
 
+  get heldUp(): readonly (readonly [writer: PeerId, count: number])[] {
+    return this.#holding
+      .map(([peer, { held }]) => [peer, held?.rumors.filter(({ id }) => this.#app.lacks(id)).length ?? 0] as const)
+      .filter(([, count]) => count > 0);
+  }
+
   get flags(): OutboxFlags {
     const { links, rounds } = this.#port;
+    const heldUp = this.heldUp.reduce((sum, [, count]) => sum + count, 0);
     const isAway = !this.#isServed && !links.has('connecting');
     const isNearlyFull =
       !rounds.isFull &&
@@ -91,6 +100,7 @@ export class AppView implements AppOutbox {
       ...(rounds.isFull && { isKeeperFull: true }),
       ...(isNearlyFull && { isKeeperNearlyFull: true }),
       ...(this.#toMeet.length > 0 && { needsMeeting: true }),
+      ...(heldUp > 0 && { heldUp }),
     };
   }
 
@@ -107,7 +117,9 @@ export class AppView implements AppOutbox {
 
   /** Reading has come to rest, or a relay has come or gone. */
   refresh(): void {
-    this.#toMeet = this.#heard().filter(([, { needsMeeting }]) => needsMeeting === true);
+    const heard = this.#heard();
+    this.#toMeet = heard.filter(([, { needsMeeting }]) => needsMeeting === true);
+    this.#holding = heard.filter(([, { held }]) => held !== undefined);
     this.#app.scheduleTurn();
   }
 

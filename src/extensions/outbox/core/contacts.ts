@@ -100,6 +100,12 @@ export class Contacts {
     return this.of(peer).hasOurs && (this.#relays.keepers.length === 0 || this.relaysOf(peer).length > 0);
   }
 
+  /** Whether the peer has said that it has turned its outbox off. */
+  hasErased(peer: PeerId): boolean {
+    const { at, atMs } = this.of(peer);
+    return atMs !== undefined && Object.keys(at ?? {}).length === 0;
+  }
+
   /** Release 0.7, which discards mailed pokes, also tells no `atMs`. */
   takesMail(peer: PeerId): boolean {
     return this.isReader(peer) && this.of(peer).atMs !== undefined;

@@ -41,6 +41,8 @@ export type Entry =
   | { readonly type: 'greeted'; readonly isWhole: boolean }
   /** Rumors that left the writer's log before they reached its outbox. */
   | { readonly type: 'lost'; readonly count: number }
+  /** The writer has listed this rumor, and has no body for it any more. */
+  | { readonly type: 'gone'; readonly id: Uint8Array }
   | { readonly type: 'poke'; readonly mark: string; readonly payload: Uint8Array };
 
 /** The most ids in one {@link AgainEntry}. */
@@ -64,6 +66,7 @@ const FORMS: readonly (readonly [type: Entry['type'], fields: Readonly<Record<st
   ['lost', { count: isCount }],
   ['poke', { mark: isName, payload: isBytes }],
   ['again', { atMs: isCount, hasGap: isFlag, ids: areIds }],
+  ['gone', { id: isId }],
 ];
 
 export function encodeEntries(entries: readonly Entry[]): Uint8Array {

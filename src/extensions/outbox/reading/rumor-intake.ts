@@ -27,6 +27,8 @@ export interface Source {
   readonly position: ReadPosition;
   /** The relay that has the chain comes first. */
   readonly sessions: readonly KeeperSession[];
+  /** Whether the writer has turned its outbox off, and so uploads no body again. */
+  readonly isErased: boolean;
   /** Whether the app still hears the writer. */
   isHeard(): boolean;
   /** The position has changed. */
@@ -72,6 +74,8 @@ export class RumorIntake {
     if (gap > 0 && this.#app.needsOrder) await this.#awaitLink(source.writer, entries);
     if (!(await this.#takeRumors(source, entries))) return false;
     const { position } = source;
+    const gone = entries.flatMap((entry) => (entry.type === 'gone' ? hexOf(entry.id) : []));
+    if (gone.length > 0 && !(await this.#takeGone(source, new Set(gone)))) return false;
     const bundles = entries.filter((entry) => entry.type === 'bundle');
     for (const { id, key } of bundles) if (!(await this.#takeBundle(source, hexOf(id), key))) return false;
     const isWhole = bundles.every(({ id }) => position.bundles?.includes(hexOf(id)));
@@ -100,6 +104,21 @@ export class RumorIntake {
     if (position.wanted.length < left.length) this.#giveUp(source, left.length - position.wanted.length);
     if (position.wanted.length === 0 && held.size === 1) position.held = undefined;
     return true;
+  }
+
+  /** Reports the awaited bodies among these, and hands over the rumors that they have held up. */
+  async #takeGone(source: Source, ids: ReadonlySet<string>): Promise<boolean> {
+    const { position } = source;
+    const isGone = ({ id }: Listed): boolean => ids.has(hexOf(id));
+    const { held, wanted } = position;
+    const awaited = [...(held?.rumors ?? []), ...wanted.map(({ reference }) => reference)];
+    const lost = new Set(awaited.filter((one) => isGone(one) && this.#needsBody(one)).map(({ id }) => hexOf(id)));
+    position.wanted = wanted.filter(({ reference }) => !isGone(reference));
+    if (lost.size > 0) this.#giveUp(source, lost.size);
+    if (held === undefined) return true;
+    const isFirst = held.rumors.slice(0, 1).some(isGone);
+    position.held = { rumors: held.rumors.filter((one) => !isGone(one)), sinceMs: isFirst ? this.#clock.now() : held.sinceMs };
+    return this.#takeInOrder(source, position.held);
   }
 
   /** The writer's log may still have the rumors that its outbox has lost, so its link goes first. */
@@ -150,7 +169,7 @@ export class RumorIntake {
     if (absent === undefined) return false;
     const at = absent[0] === undefined ? -1 : rumors.indexOf(absent[0]);
     let held = at < 0 ? undefined : { rumors: rumors.slice(at), sinceMs: at === 0 ? sinceMs : this.#clock.now() };
-    if (held !== undefined && !mayHold(held, this.#clock.now())) {
+    if (held !== undefined && (source.isErased || !mayHold(held, this.#clock.now()))) {
       const overtaken = await this.#takeAll(source, held.rumors, false);
       if (overtaken === undefined) return false;
       if (overtaken.length > 0) this.#report(source, overtaken.length, 'overtaken');

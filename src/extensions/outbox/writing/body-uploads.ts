@@ -38,8 +38,8 @@ const CHECK_WIDTH = 256;
 
 export class BodyUploads {
   readonly references: BodyReferences;
-  /** Whether this round has found that the log lacks a body which no relay has. */
-  hasGivenUp = false;
+  /** The bodies of which this round has found that neither a relay nor the log has them. */
+  readonly givenUp: Set<string> = new Set();
   readonly #port: BodyUploadsPort;
   /** The ids of the bodies that each relay is known to have. */
   readonly #present = new WeakMap<KeeperSession, Set<string>>();
@@ -167,7 +167,7 @@ export class BodyUploads {
 
   async endRound(): Promise<void> {
     this.#retracted.clear();
-    this.hasGivenUp = false;
+    this.givenUp.clear();
     const uploaded = [...this.#uploaded];
     this.#uploaded.clear();
     await Promise.all(uploaded.map(([session, key]) => session.checkRoom(key)));
@@ -186,7 +186,7 @@ export class BodyUploads {
     if (this.#isOver(id)) return 'stored';
     if (body !== undefined) return this.#upload(id, key, body, lacking, sessions);
     if (app.isDetached) return 'failed';
-    this.hasGivenUp ||= lacking.length === sessions.length;
+    if (lacking.length === sessions.length) this.givenUp.add(id);
     if (isUnconfirmed === true && lacking.length === sessions.length) app.reportUnsent(1);
     // If the log has lost it, a reader asks for it, and first answers may bring it again.
     this.#settle(id, sessions);

@@ -183,7 +183,8 @@ export class OutboxWriter {
       outcomes.push(await app.answerRequests(sessions), await app.greet(sessions, isRetry && !this.#areBodiesWaiting));
     const uploaded = await this.#upload(sessions, apps);
     outcomes.push(uploaded === 'full' && this.#makeRoom(sessions) ? 'more' : uploaded, await this.#port.rings.send());
-    outcomes.push(await this.#repeatBodies(sessions, apps, isRetry), ...apps.map((app) => app.listWithheld()));
+    outcomes.push(await this.#repeatBodies(sessions, apps, isRetry));
+    for (const app of apps) outcomes.push(app.listWithheld(), app.listGivenUp());
     this.#chains.forgetDeletions(this.#port.areAll(sessions) ? sessions : undefined);
     for (const { uploads } of apps) await uploads.endRound();
     for (const session of sessions) await this.#chains.deleteUnknown(session);
