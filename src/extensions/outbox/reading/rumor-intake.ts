@@ -28,7 +28,7 @@ export interface Source {
   /** The relay that has the chain comes first. */
   readonly sessions: readonly KeeperSession[];
   /** Whether the writer has turned its outbox off, and so uploads no body again. */
-  readonly isErased: boolean;
+  readonly isErased?: boolean;
   /** Whether the app still hears the writer. */
   isHeard(): boolean;
   /** The position has changed. */
@@ -72,10 +72,10 @@ export class RumorIntake {
   /** Takes an envelope. @param gap how many are missing before it. @returns `false` if it must be read again */
   async take(source: Source, entries: readonly Entry[], gap: number): Promise<boolean> {
     if (gap > 0 && this.#app.needsOrder) await this.#awaitLink(source.writer, entries);
-    if (!(await this.#takeRumors(source, entries))) return false;
-    const { position } = source;
     const gone = entries.flatMap((entry) => (entry.type === 'gone' ? hexOf(entry.id) : []));
     if (gone.length > 0 && !(await this.#takeGone(source, new Set(gone)))) return false;
+    if (!(await this.#takeRumors(source, entries))) return false;
+    const { position } = source;
     const bundles = entries.filter((entry) => entry.type === 'bundle');
     for (const { id, key } of bundles) if (!(await this.#takeBundle(source, hexOf(id), key))) return false;
     const isWhole = bundles.every(({ id }) => position.bundles?.includes(hexOf(id)));
@@ -117,7 +117,10 @@ export class RumorIntake {
     if (lost.size > 0) this.#giveUp(source, lost.size);
     if (held === undefined) return true;
     const isFirst = held.rumors.slice(0, 1).some(isGone);
-    position.held = { rumors: held.rumors.filter((one) => !isGone(one)), sinceMs: isFirst ? this.#clock.now() : held.sinceMs };
+    position.held = {
+      rumors: held.rumors.filter((one) => !isGone(one)),
+      sinceMs: isFirst ? this.#clock.now() : held.sinceMs,
+    };
     return this.#takeInOrder(source, position.held);
   }
 
@@ -169,7 +172,7 @@ export class RumorIntake {
     if (absent === undefined) return false;
     const at = absent[0] === undefined ? -1 : rumors.indexOf(absent[0]);
     let held = at < 0 ? undefined : { rumors: rumors.slice(at), sinceMs: at === 0 ? sinceMs : this.#clock.now() };
-    if (held !== undefined && (source.isErased || !mayHold(held, this.#clock.now()))) {
+    if (held !== undefined && (source.isErased === true || !mayHold(held, this.#clock.now()))) {
       const overtaken = await this.#takeAll(source, held.rumors, false);
       if (overtaken === undefined) return false;
       if (overtaken.length > 0) this.#report(source, overtaken.length, 'overtaken');

@@ -46,7 +46,10 @@ export class StrandedReports {
     const { keepsRumors, friends } = this.#port;
     const isHasty = exchange.fates.isRunUnsent && keepsRumors && !friends.isAlone() && !friends.hasBackedOff();
     const isUntaken = outbox?.isAboutToTake === true && count > outbox.unconfirmed;
-    this.#port.report({ type: 'event', event: strandedEvent(isHasty || isUntaken ? 'closed-unheard' : 'closed', count) });
+    this.#port.report({
+      type: 'event',
+      event: strandedEvent(isHasty || isUntaken ? 'closed-unheard' : 'closed', count),
+    });
   }
 
   #report(stranded: Stranded): void {
