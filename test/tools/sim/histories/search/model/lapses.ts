@@ -65,6 +65,9 @@ const mayLackBody = ({ settings, relayChangedAt }: Ledger, { kind, tick, by }: M
   kind === 'line' &&
   (tick < relayChangedAt || by.reported(['keeper-refused'], tick) > 0);
 
+const isToldOfBody = (reader: Phone, { tick }: Message): boolean =>
+  reader.screen.status.heldUp !== undefined || reader.reported(['missed'], tick) > 0;
+
 /** A forwarder lists the body that the author has uploaded, which only the author keeps at the relay. */
 function mayHoldUp(ledger: Ledger, message: Message, sender: Phone, reader: Phone): boolean {
   const { kind, by, bytes = 0, holders, tick, atMs } = message;
@@ -237,17 +240,23 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'body-lost': {
     class: 'fault',
-    manual: 'The status can allow closing although a large message is not at the relay.',
+    isTold: true,
+    manual: 'A large message that the relay has lost holds up later ones.',
     promises: ['closing'],
-    applies: (ledger, { message }) =>
-      message !== undefined && (message.bytes ?? 0) >= MIN_APART_BYTES && mayLackBody(ledger, message),
+    applies: (ledger, { phone, message }) =>
+      message !== undefined &&
+      (message.bytes ?? 0) >= MIN_APART_BYTES &&
+      mayLackBody(ledger, message) &&
+      isToldOfBody(phone, message),
   },
   'behind-lost-body': {
     class: 'fault',
-    manual: 'The status can allow closing although a large message is not at the relay.',
+    isTold: true,
+    manual: 'A large message that the relay has lost holds up later ones.',
     promises: ['closing'],
     applies: (ledger, { phone, message }) =>
       message?.kind === 'line' &&
+      isToldOfBody(phone, message) &&
       (message.holders.has(phone) || (message.bytes ?? 0) >= MIN_APART_BYTES) &&
       ledger.messages.slice(0, message.number).some((one) => mayHoldUp(ledger, one, message.by, phone)),
   },

@@ -27,6 +27,7 @@ export interface Screen {
   readonly unansweredBy?: readonly Person[];
   readonly listStatus?: Screen['status'] | undefined;
   readonly status: {
+    readonly heldUp?: number;
     readonly unconfirmed: number;
     readonly unanswered?: number;
     readonly needsMeeting?: boolean;
