@@ -21,6 +21,10 @@ export class OpenReads {
   /** Fails the open reads, and all later ones. */
   abandon(error: Error): void {
     this.#abandonedWith = error;
+    this.fail(error);
+  }
+
+  fail(error: Error): void {
     for (const fail of this.#open) if (this.#open.delete(fail)) fail(error);
   }
 }

@@ -131,3 +131,16 @@ test('a start whose read hangs rejects in the end, and can be repeated', async (
   await town.meet(bob);
   expect(linesOf(bob)).toEqual(lines);
 });
+
+test('a second run whose read of the saved values hangs holds up no later one', async () => {
+  const { town, ann, bob, lines } = await backlog();
+  await town.come(ann);
+  await town.until(ann.app.close());
+  jest.spyOn(ann.remains.store as MemoryLevel, 'iterator').mockReturnValueOnce({ all: hang, nextv: hang } as never);
+  const start = ann.run().catch((error: unknown) => error);
+  await town.pass(120_000);
+  expect(await town.until(start)).toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  await town.until(ann.run());
+  await town.meet(bob);
+  expect(linesOf(bob)).toEqual(lines);
+});
