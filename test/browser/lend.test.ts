@@ -491,7 +491,11 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       await go(laptop, 'Friends');
       await find(laptop, '.list li:nth-child(2) .entry');
       // A name comes from the friend.
-      await visit(bob, () => find(laptop, '.entry b', 'Bob'));
+      const withOthers = async (cause: unknown): Promise<never> => {
+        const pages = await Promise.all([bob, cat].map(async (tab) => [await texts(tab, 'body'), tab.complaints]));
+        throw new Error(`Bob's and Cat's pages: ${JSON.stringify([pages, laptop.complaints])}`, { cause });
+      };
+      await visit(bob, () => find(laptop, '.entry b', 'Bob').catch(withOthers));
       await go(laptop, 'Lend');
       await find(laptop, '.card b', MARKUP);
       expect(await laptop.run(() => localStorage['lend-name'])).toBe('Cat');

@@ -167,3 +167,13 @@ test('a handler may await a change while calls wait behind it, and a close waits
   await circle.until(Promise.all([ann.node.pals.block(cat.id), ann.node.pals.part(dan.id), ann.node.close()]));
   expect([cat.heard.at(-1), dan.heard.at(-1)]).toEqual(['goodbye', 'goodbye']);
 });
+
+test('a returned `configure` applies to the message behind it', async () => {
+  const effects = [configure({ tell: FAMILY }), marks.invent('line', 'private')];
+  const programs = { all: { form: 'agent' }, ann: { agent: { onPoke: () => effects } } } as const;
+  const { circle, ann, bob, cat } = await circleOf('ann-bob ann-cat', programs);
+  await circle.until(ann.node.pals.meet(cat.id, ['family']));
+  await circle.until(ann.app.poke('go', null));
+  await circle.pass(5_000);
+  expect([bob.heard, cat.heard]).toEqual([[], ['private']]);
+});
