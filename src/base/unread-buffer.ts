@@ -9,7 +9,8 @@
  *     the process dies                   `lagged` at the next start, from the saved count
  *
  * Invariant: {@link UnreadBuffer.atRisk} is the number of messages that are here, or have overflowed without a report.
- * The owner saves it whenever {@link UnreadBuffer.takeChange} says so. Sans-I/O.
+ * The owner saves it whenever {@link UnreadBuffer.takeChange} says so. That also holds inside a reader's callback: the
+ * later messages are still here, so an `end` or a `release` from there takes them. Sans-I/O.
  */
 import type { AgentEvent, Mark } from './agent.ts';
 import { laggedEvent } from './loss-events.ts';
@@ -39,6 +40,8 @@ export class UnreadBuffer<Message extends { readonly mark: Mark; readonly data: 
   readonly #port: UnreadPort<Message>;
   readonly #queue: UnreadQueue<Message>;
   readonly #unheard = new BoundedCounters();
+  /** The messages that a running {@link #drain} has yet to reach. They follow those in `#queue`. */
+  #undrained: Message[] = [];
   #savedCount = 0;
 
   constructor(limits: UnreadLimits, port: UnreadPort<Message>) {
@@ -100,11 +103,12 @@ export class UnreadBuffer<Message extends { readonly mark: Mark; readonly data: 
    * @returns how many messages that needed a reader had overflowed
    */
   #drain(each: (message: Message) => void): number {
-    const messages = this.#queue.takeAll();
+    const messages = (this.#undrained = this.#queue.takeAll().concat(this.#undrained.splice(0)));
     const overflow = this.atRisk - messages.filter((message) => this.#port.needsReader(message)).length;
     let blocked = 0;
-    this.atRisk = 0;
-    for (const message of messages) {
+    this.atRisk -= overflow;
+    for (let message = messages.shift(); message !== undefined; message = messages.shift()) {
+      if (this.#port.needsReader(message)) this.atRisk -= 1;
       const counted = this.#port.dropIfBlocked(message);
       if (counted === undefined) each(message);
       else if (this.#port.needsReader(message)) blocked += counted.length;

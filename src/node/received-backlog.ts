@@ -1,8 +1,15 @@
 /**
- * Decides which messages of an agent without `onAgent` wait in the {@link UnreadBuffer} for `received$`. The backlog is
- * open from the start until a subscriber has taken all of it, for `BACKLOG_MS` at most, and never opens again.
+ * Decides which messages of an agent without `onAgent` wait in the {@link UnreadBuffer} for `received$`.
  *
- * While it is open, the count for a crash is the buffer's `atRisk` plus `#writing`. So it is saved in the very write
+ *     state      a new message               a new subscriber                          left for
+ *     open       waits                       takes the backlog                         handing, or ended
+ *     handing    none comes: it is one tick  takes what the earlier ones leave         open if any is left, or ended
+ *     ended      is emitted, or `unheard`    gets only new messages                    never
+ *
+ * A close ends it in any state, also from a subscriber's callback, and `unheard` has the rest. So does the first
+ * message or subscriber after `BACKLOG_MS`, for which no timer runs. It is `handing` while `#takers` has an element.
+ *
+ * Until it has ended, the count for a crash is the buffer's `atRisk` plus `#writing`. So it is saved in the very write
  * that makes a message count as delivered, after which the message enters the buffer. Afterwards the count is 0.
  */
 import type { Observable, Subscriber } from 'rxjs';
@@ -46,7 +53,9 @@ export class ReceivedBacklog {
   readonly #key: string;
   /** The messages whose delivery waits for the disk. */
   #writing = 0;
+  /** Cleared for good. */
   #isOpen = true;
+  readonly #takers: Subscriber<Rumor>[] = [];
   #untilMs = Infinity;
   /** The app's subscribers, without those of {@link liveOf}. */
   #readers = 0;
@@ -99,11 +108,14 @@ export class ReceivedBacklog {
     this.#readers += 1;
     subscriber.add(() => (this.#readers -= 1));
     this.#endIfDue();
-    if (!this.#isOpen) return;
-    // A subscriber may subscribe again meanwhile.
-    this.#isOpen = false;
-    this.#buffer.release((rumor) => !subscriber.closed && (subscriber.next(rumor), true));
-    this.#isOpen = !this.#buffer.isEmpty;
+    if (!this.#isOpen || this.#takers.push(subscriber) > 1) return;
+    this.#buffer.release((rumor) => {
+      const taker = this.#takers.find(({ closed }) => !closed);
+      taker?.next(rumor);
+      return taker !== undefined;
+    });
+    this.#takers.length = 0;
+    this.#isOpen &&= !this.#buffer.isEmpty;
     this.#saveCount();
   }
 

@@ -1,6 +1,6 @@
 /** The messages that wait for the first subscriber of `received$`. */
 import { describe, expect, test } from '@jest/globals';
-import { firstValueFrom, type Observable } from 'rxjs';
+import { firstValueFrom, switchMap, take, tap, type Observable } from 'rxjs';
 import { defineMarks, withGossip, type Agent, type HearsayNode } from '../../src/index.ts';
 import { BACKLOG_MS } from '../../src/base/unread-buffer.ts';
 import { liveOf } from '../../src/node/received-backlog.ts';
@@ -38,6 +38,27 @@ describe('`received$` without `onAgent`', () => {
   test('keeps the rest if the first subscriber takes only one', async () => {
     const { app } = await afterThree();
     expect([(await firstValueFrom(app.received$)).data, collect(app.received$)]).toEqual(['a', ['b', 'c']]);
+  });
+
+  test('gives the rest to a subscriber that the first one starts as it leaves', async () => {
+    const { app } = await afterThree();
+    const rest$ = app.received$.pipe(
+      take(1),
+      switchMap(() => app.received$),
+    );
+    expect(collect(rest$)).toEqual(['b', 'c']);
+  });
+
+  test('gives all to the first subscriber, although that starts another', async () => {
+    const { app } = await afterThree();
+    expect(collect(app.received$.pipe(tap(() => app.received$.subscribe())))).toEqual(['a', 'b', 'c']);
+  });
+
+  test('hands the rest back if its subscriber closes the app', async () => {
+    const { app } = await afterThree();
+    const unheard = eventsOf(app, 'unheard');
+    app.received$.pipe(take(1)).subscribe(() => void app.close());
+    expect(unheard).toMatchObject([{ count: 2, value: [{ data: 'b' }, { data: 'c' }] }]);
   });
 
   test('drops the oldest past its limit, and says so', async () => {
