@@ -6,6 +6,7 @@
  *     pending    it may still come back   to `over` at an equal event, after `ECHO_MS`, or beyond `MAX_PENDING`
  *     over
  *
+ * A delivery whose dispatch throws is `over` at once.
  * `#compare` gives the verdict of the first rule that fits an event:
  *
  * 1. It has a delivery's token: an echo, in any state. If rule 3 has taken an equal event for that echo, own, once.
@@ -14,7 +15,7 @@
  * 4. `echoes` is true, and it has the very data of a pending delivery: an echo.
  * 5. It equals no pending delivery: own.
  * 6. `echoes` is true: an echo. But a target counts as a socket, which hands nothing back, while it has never echoed
- *    and has kept a delivery for over `FIRST_ECHO_MS`.
+ *    and has kept a delivery: for over `FIRST_ECHO_MS`, or until `MAX_PENDING` has pushed it out.
  * 7. It has the id or the very data of an equal pending delivery: an echo.
  * 8. Otherwise own, and the oldest equal delivery is over. Beyond `MAX_REPEATS` such events in a row, a loop.
  *

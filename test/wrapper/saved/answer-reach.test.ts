@@ -3,7 +3,10 @@ import { concatMap, map, pipe } from 'rxjs';
 import { defineMarks, save, type Bowl } from '../../../src/index.ts';
 import type { RumorId } from '../../../src/base/ids.ts';
 import { AnswerReach } from '../../../src/wrapper/saved/answer-reach.ts';
+import { rumorId } from '../../../src/marks/rumor-format.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
+import { ANN } from '../../pals/friends.ts';
+import { bowl } from '../../pals/tiny-host.ts';
 import { circleOf, printed } from '../../node/core/circle.ts';
 
 const marks = defineMarks({ line: String });
@@ -37,15 +40,15 @@ test.each([
 
 const idOf = (digit: string) => digit.repeat(64) as RumorId;
 
-function reachOf(entries: number) {
+function reachOf(entries: number, isDurable = true) {
   const saved = new Map<string, unknown>();
-  const reach = new AnswerReach(saved, entries * 1_024);
+  const reach = new AnswerReach(saved, entries * 1_024, isDurable);
   const apply = (effects: ReturnType<AnswerReach['record']>): string[] =>
     effects.map((effect) => {
       if (effect.type === 'save') saved.set(effect.key, effect.value);
       return 'key' in effect ? `${effect.type} ${effect.key.at(-1)}` : effect.type;
     });
-  return { reach, apply, hops: () => [...saved.values()] };
+  return { reach, apply, saved, hops: () => [...saved.values()] };
 }
 
 test('an entry only rises, and `raise` makes none', () => {
@@ -62,4 +65,14 @@ test('an unclaimed entry makes room before an older claimed one, and the first e
   apply(reach.record(idOf('b'), 0, false));
   expect(apply(reach.record(idOf('c'), 0))).toEqual(['save c', expect.stringMatching(/ b$/), 'report']);
   expect(apply(reach.record(idOf('d'), 0))).toEqual(['save d', expect.stringMatching(/ a$/)]);
+});
+
+test('under `durable: false`, an alias in RAM hides no higher entry on disk', () => {
+  const { reach, apply, saved, hops } = reachOf(4, false);
+  const context = bowl(ANN, ANN, { saved });
+  const alias = rumorId(context.agent, 'line', marks.encode('line', 'hello', 100));
+  apply(reach.received(idOf('a'), { mark: 'line', data: 'hello' }, marks, context)(true, []));
+  apply(reach.raise(alias, 3));
+  apply(reach.record(alias, 1));
+  expect(hops()).toEqual([0, 3]);
 });
