@@ -35,8 +35,8 @@ describe.each([
 });
 
 test('a message that arrives during a close waits for the next start, where its handler can answer it', async () => {
-  const handle = (text: string) => void bob.send(`re ${text}`);
-  const { circle, ann, bob, cat } = await circleOf('ann-bob bob-cat', { bob: { handle } });
+  const handle = (text: string) => void bob.app.publish('line', `re ${text}`).catch(() => undefined);
+  const { circle, ann, bob, cat } = await circleOf('ann-bob bob-cat', { bob: { form: 'emitter', handle } });
   // Cat's missing acknowledgement prolongs the close.
   circle.network.memory.stall(cat.host);
   await bob.say('bye');
