@@ -82,3 +82,11 @@ test('the list of disconnected subscribers is incomplete for as long as it would
   for (const peer of beyond(MAX_PEERS)) subscribers.add(peer, 1, 0);
   expect([subscribers.isIncomplete(0), subscribers.isIncomplete(60_001)]).toEqual([true, false]);
 });
+
+test('a disconnected subscriber who lacks nothing pushes out none that a close must name', () => {
+  const subscribers = new DisconnectedSubscribers();
+  const [lacking, ...others] = beyond(MAX_PEERS);
+  subscribers.add(lacking!, 1, 0);
+  for (const peer of others) subscribers.add(peer, 0, 0);
+  expect([subscribers.isIncomplete(0), subscribers.recent(0)]).toEqual([false, [[lacking, 1]]]);
+});

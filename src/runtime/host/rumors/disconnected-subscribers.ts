@@ -1,13 +1,10 @@
 /**
- * Remembers the subscribers whose link broke before they had acknowledged all rumors, so that one that returns gets
- * those rumors, and a shutdown can report them as undelivered. Sans-I/O.
+ * Remembers the subscribers whose link broke, so that one that returns resumes where it was, and a shutdown can report
+ * the rumors that they had not acknowledged. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 
-/**
- * How long a subscriber that disconnected with rumors unacknowledged is remembered, in ms. At most `MAX_PEERS` such
- * subscribers are remembered (our choice).
- */
+/** How long a subscriber is remembered, and how many are (our choice). Those who lacked nothing make room first. */
 const RECENT_MS = 60_000;
 export const MAX_PEERS = 64;
 
@@ -26,11 +23,11 @@ export class DisconnectedSubscribers {
   add(peer: PeerId, count: number, atMs: number, cutAfter: number = Infinity): void {
     this.#peers.delete(peer);
     this.#peers.set(peer, { count, atMs, cutAfter });
-    for (const [oldest, left] of this.#peers) {
-      if (this.#peers.size <= MAX_PEERS) return;
-      this.#peers.delete(oldest);
-      this.#evictedMs = left.atMs;
-    }
+    if (this.#peers.size <= MAX_PEERS) return;
+    const all = [...this.#peers];
+    const [oldest, left] = all.find(([, one]) => one.count === 0 || atMs - one.atMs > RECENT_MS) ?? all[0]!;
+    this.#peers.delete(oldest);
+    if (left.count > 0) this.#evictedMs = Math.max(this.#evictedMs, left.atMs);
   }
 
   /** Whether {@link recent} lacks somebody. */
@@ -47,7 +44,7 @@ export class DisconnectedSubscribers {
 
   recent(nowMs: number): readonly (readonly [peer: PeerId, count: number])[] {
     return [...this.#peers]
-      .filter(([, { atMs }]) => nowMs - atMs <= RECENT_MS)
+      .filter(([, { atMs, count }]) => count > 0 && nowMs - atMs <= RECENT_MS)
       .map(([peer, { count }]) => [peer, count]);
   }
 }
