@@ -15,7 +15,7 @@ import { pair, visit } from './relay-users.ts';
 test('it tells a page to name it in keepers', async () => {
   const relay = spawnRelay(['--store', '1.5 gib', '-d', newDir(), '--url', 'wss://relay.example']);
   await relay.line();
-  expect(await relay.line()).toBe("  createNode({ dir: 'app', keepers: ['wss://relay.example'] })");
+  expect(await relay.line()).toBe("  tabNode({ dir: 'app', keepers: ['wss://relay.example'] })");
   await end(relay);
 });
 

@@ -27,7 +27,7 @@ function upgrade({ url }: Relay, headers: Record<string, string>): Promise<numbe
 test('it prints the line that a page needs, and warns of a key that ends with the process', async () => {
   const relay = spawnRelay(['--origin', 'https://App.example/board/', '--url', 'https://relay.example/']);
   expect(await relay.line()).toMatch(/for pages from https:\/\/app\.example, localhost\./);
-  expect(await relay.line()).toBe("  createNode({ dir: 'app', bootstrap: ['wss://relay.example'] })");
+  expect(await relay.line()).toBe("  tabNode({ dir: 'app', bootstrap: ['wss://relay.example'] })");
   await complains(relay, /Made a new key, which ends with this process.*HEARSAY_SEED/);
   await end(relay);
 });

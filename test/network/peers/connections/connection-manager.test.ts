@@ -253,10 +253,10 @@ describe('needed addresses', () => {
     expect(story.did()).toEqual([`Found ${ADDRESS} ann`]);
   });
 
-  test('a node that our user named is dialled at least every four minutes, however long its outage', () => {
+  test('a node that our user named is dialled at least every 30 s, however long its outage', () => {
     const story = new Story({}, seededRandom('outage')).needs(ADDRESS);
     const waitsMs = Array.from({ length: 30 }, () => (story.finds(ADDRESS, undefined).did(), story.untilNext()));
-    expect(Math.ceil(Math.max(...waitsMs) / MINUTE_MS)).toBe(4);
+    expect(Math.ceil(Math.max(...waitsMs) / 10_000)).toBe(3);
   });
 
   test('an address where something else answers is dialled as rarely as possible, unless a node was there before', () => {
