@@ -113,6 +113,21 @@ describe('the log decides whom a message is owed', () => {
     expect(countOf(bob.losses, 'missed')).toBe(100 - bob.heard.length);
   });
 
+  test('a new outbox tells a friend of the lines that the log has dropped before', async () => {
+    const { village, ann, bob } = await Village.of('');
+    const before = { node: { ...SMALL_LOG.node, outbox: false } };
+    for (const one of [ann, bob]) await village.come(one, before);
+    await village.until(ann.node.pals.invite().then((link) => bob.node.pals.redeem(link)));
+    await village.leave(bob);
+    await village.until(overflow(village, ann));
+    await village.leave(ann);
+    await village.updateRelay();
+    ann.update(SMALL_LOG);
+    await village.visits(ann, bob, ann, bob);
+    expect(bob.heard.length).toBeLessThan(100);
+    expect(countOf(bob.losses, 'missed')).toBe(100 - bob.heard.length);
+  });
+
   test('a new outbox takes a backlog of any age', async () => {
     const { village, ann, bob } = await Village.of('');
     for (const one of [ann, bob]) await village.come(one, { node: { outbox: false } });
@@ -267,7 +282,7 @@ describe('`onWatch`', () => {
     expect(cat.heard).toEqual(['history']);
   });
 
-  test('runs again after it has thrown', async () => {
+  test('runs again after it has thrown, and the status waits for that', async () => {
     const { village, ann, bob } = await Village.of('ann-bob');
     let calls = 0;
     ann.update({
@@ -276,7 +291,10 @@ describe('`onWatch`', () => {
         return answer('history');
       },
     });
-    await village.visit(ann, () => ann.say('a').then(() => village.pass(15_000)));
+    await village.come(ann);
+    expect(ann.app.status.isSyncing).toBe(true);
+    await village.until(ann.say('a').then(() => next(ann.app.status$, mayClose)));
+    await village.leave(ann);
     await village.visit(bob);
     expect([calls, bob.heard]).toEqual([2, ['history', 'a']]);
   });

@@ -247,7 +247,9 @@ export class AppView implements AppOutbox {
     const isMirrored = (chain: OwnChain): boolean =>
       keepers.length === 0 ? chain.isConfirmed : keepers.some((keeper) => chain.isAt(keeper));
     if (![...records.chains.values()].every(isMirrored) || redemptions.hasUnposted) return true;
-    return this.#isDue || this.#app.isExtending || this.#app.isRecovering || this.#port.writer()?.hasCutShort === true;
+    const writer = this.#port.writer();
+    if (writer !== undefined && (writer.hasCutShort || writer.awaitsVerdict)) return true;
+    return this.#isDue || this.#app.isExtending || this.#app.isRecovering;
   }
 
   get #hindrance(): WhyNot {
