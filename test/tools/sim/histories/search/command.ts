@@ -4,20 +4,22 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { seedsIn } from '../command.ts';
 import { drawCore } from './draw-core.ts';
+import { drawOutbox } from './draw-outbox.ts';
 import { draw } from './draw.ts';
 import { hasRow, parsed, printed, type History } from './history.ts';
 import { mutantChanges, MUTANTS } from './mutants.ts';
 import { openSearch, type SearchPool } from './search-pool.ts';
 import { shrink } from './shrink.ts';
 import { Summary } from './summary.ts';
-import { faultsOf, STORIES } from './sweep.ts';
+import { faultsOf, OUTBOX_STORIES, STORIES } from './sweep.ts';
 import { FEATURES } from './tables/features.ts';
 import type { Result } from './worker.ts';
 
 const USAGE = `Usage: npm run search -- [options]
   --seeds 1-100,7     the histories to run (default 1-100)
   --core              draws only the core, and all of it
-  --sweep             fails each read and write of the core's stories, in place of seeds
+  --outbox            draws the core's apps among friends with outboxes
+  --sweep             fails each read and write of short stories, in place of seeds. Also with --outbox
   --reach             searches whole nodes on a simulated IP network, with options of its own
   --history <file>    runs a history as it was printed
   --without <rows>    draws none of these settings, bounds, steps or manners
@@ -36,6 +38,7 @@ const OPTIONS = {
   processes: text,
   mutant: text,
   core: flag,
+  outbox: flag,
   sweep: flag,
   'no-shrink': flag,
   log: flag,
@@ -47,19 +50,23 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const mayShow = (history: History, mutant = ''): boolean =>
   (MUTANTS[mutant]?.rows ?? []).every((row) => hasRow(history, row));
 
-async function sweptHistories(pool: SearchPool, mutants: readonly string[]): Promise<readonly History[]> {
+async function sweptHistories(
+  pool: SearchPool,
+  mutants: readonly string[],
+  { outbox }: Values,
+): Promise<readonly History[]> {
   const histories: History[] = [];
-  for (const story of Object.values(STORIES).filter((one) => mayShow(one, mutants[0])))
+  for (const story of Object.values(outbox ? OUTBOX_STORIES : STORIES).filter((one) => mayShow(one, mutants[0])))
     histories.push(story, ...faultsOf(story, (await pool.run({ ...story, mutants })).diskCounts));
   return histories;
 }
 
-function historiesOf({ history, seeds = '1-100', without, mutant, core }: Values): readonly History[] {
+function historiesOf({ history, seeds = '1-100', without, mutant, core, outbox }: Values): readonly History[] {
   if (history !== undefined) return [parsed(readFileSync(history, 'utf8'))];
-  if (core && without !== undefined) throw new RangeError('--core takes no --without.');
+  if ((core || outbox) && without !== undefined) throw new RangeError('--core and --outbox take no --without.');
   const rows = without?.split(',') ?? [];
   if (!rows.every((row) => FEATURES.includes(row))) throw new RangeError(`The rows are ${FEATURES.join(', ')}.`);
-  const drawn = seedsIn(seeds).map((seed) => (core ? drawCore(seed) : draw(seed, rows)));
+  const drawn = seedsIn(seeds).map((seed) => (outbox ? drawOutbox(seed) : core ? drawCore(seed) : draw(seed, rows)));
   return drawn.filter((one) => mayShow(one, mutant));
 }
 
@@ -68,7 +75,7 @@ async function search(values: Values, pool: SearchPool): Promise<Summary> {
   const processes = Number(values.processes ?? availableParallelism());
   if (!Number.isInteger(processes) || processes < 1) throw new RangeError('--processes takes a whole number from 1.');
   const mutants = mutant ? [mutant] : [];
-  const histories = (values.sweep ? await sweptHistories(pool, mutants) : historiesOf(values)).values();
+  const histories = (values.sweep ? await sweptHistories(pool, mutants, values) : historiesOf(values)).values();
   const summary = new Summary();
   async function run(history: History): Promise<Result> {
     const result = await pool.run({ ...history, isLogged, mutants });

@@ -5,9 +5,10 @@ import { CORE_FINDINGS } from './core-findings.ts';
 import type { History } from './history.ts';
 import type { PromiseName } from './model/ledger.ts';
 import { mutantChanges } from './mutants.ts';
+import { OUTBOX_FINDINGS, WRITE_FINDINGS } from './outbox-findings.ts';
 import { QUEUE_FINDINGS, READ_FINDINGS } from './queue-findings.ts';
 import { openSearch, type SearchPool } from './search-pool.ts';
-import { faultsOf, STORIES } from './sweep.ts';
+import { faultsOf, OUTBOX_STORIES, STORIES } from './sweep.ts';
 
 type Found = History & { readonly promise: PromiseName };
 
@@ -398,7 +399,7 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(Object.entries<Found>({ ...SHRUNK, ...CORE_FINDINGS, ...QUEUE_FINDINGS }))(
+test.each(Object.entries<Found>({ ...SHRUNK, ...CORE_FINDINGS, ...QUEUE_FINDINGS, ...OUTBOX_FINDINGS }))(
   'the search notices the fault %s',
   async (name, { promise, ...history }) => {
     const found: unknown[] = [];
@@ -420,3 +421,16 @@ test.each(Object.entries(READ_FINDINGS))('the sweep notices the fault %s', async
     violation ??= (await pool.run({ ...history, mutants: [name] })).violation;
   expect(violation).toBeDefined();
 });
+
+test.each(Object.entries(WRITE_FINDINGS))(
+  'the sweep over outboxes notices the fault %s',
+  async (name, [title, person]) => {
+    const story = OUTBOX_STORIES[title]!;
+    const { writes } = (await pool.run(story)).diskCounts;
+    const histories = faultsOf(story, { reads: {}, writes: { [person]: writes[person] } });
+    let violation: unknown;
+    for (const history of histories.filter(({ settings }) => settings.fault === 'fails'))
+      violation ??= (await pool.run({ ...history, mutants: [name] })).violation;
+    expect(violation).toBeDefined();
+  },
+);

@@ -32,7 +32,7 @@ export class Summary {
 
   add({ history, violation, features, duties, falseAlarms, cpuMs }: Result): void {
     this.#seeds += 1;
-    this.#isCore &&= history.settings.core === true;
+    this.#isCore &&= history.settings.core === true && history.settings.noOutbox === true;
     this.#cpuMs += cpuMs;
     if (violation !== undefined) this.failed.push(history.seed);
     for (const code of falseAlarms) this.#falseAlarms.set(code, [...(this.#falseAlarms.get(code) ?? []), history.seed]);

@@ -1,6 +1,7 @@
 /** The columns of the guarantees' table: to whom a line of the core is promised, and who may have it at all. */
 import { MINUTE, SECOND, type Person } from '../history.ts';
-import { delaysOwn, isSlowAgent, setupOf, type Setup } from '../tables/core.ts';
+import { delaysOwn, isAgent, isSlowAgent, setupOf, type Setup } from '../tables/core.ts';
+import { REFUSED } from '../tables/outbox.ts';
 import type { Ledger, Message } from './ledger.ts';
 import type { Phone, Policy, Report } from './phone.ts';
 import { admits, openWays, type Way } from './reach.ts';
@@ -19,6 +20,12 @@ const setupAt = ({ settings }: Ledger, { person }: Phone): Setup => setupOf(sett
 const hasSlowDisk = ({ writeMs = 0 }: Setup): boolean => writeMs > 100;
 const phonesOn = (ledger: Ledger, way: Way): readonly Phone[] => way.flatMap((person) => ledger.phonesOf(person));
 
+/** Whether the sender's `onWatch` is one that refuses this friend until an approval. */
+const mayRefuse = (ledger: Ledger, from: Phone, to: Phone): boolean =>
+  setupAt(ledger, from).onWatch === 'refuses' && isAgent(setupAt(ledger, from)) && REFUSED[from.person] === to.person;
+export const refuses = (ledger: Ledger, from: Phone, to: Phone): boolean =>
+  !from.hasApproved && mayRefuse(ledger, from, to);
+
 export const wasDurable = (phone: Phone, from: number): boolean => phone.policies(from).every((one) => !one.isVolatile);
 
 /** The manual's agent offers each line again, and under `repeat` only the addressed ones. */
@@ -34,6 +41,7 @@ export function promisedWays(ledger: Ledger, message: Message, reader: Phone): r
   return (isLocal ? [] : openWays(ledger, message, reader, tick, leftAt, true)).filter((way) => {
     const phones = phonesOn(ledger, way);
     const hops = phones.slice(1).map((to, at) => [phones[at] as Phone, to] as const);
+    if (hops.some(([from, to]) => refuses(ledger, from, to))) return false;
     const unlogged = hops.findLastIndex(([from, to]) => !hasBacklog(ledger, message, from, to));
     const isPrompt = hops.slice(0, unlogged + 1).every(([from, to]) => areConnected(ledger, message, from, to));
     const isClamped = phones.some((phone, at) => at > 0 && (setupAt(ledger, phone).maxHops ?? 15) < way.length - at);
@@ -46,6 +54,7 @@ export function isOffered(ledger: Ledger, message: Message, reader: Phone): bool
   const { by, tick, isLocal } = message;
   if (!ledger.settings.byContent || ledger.settings.pass || isLocal || !offers(ledger, by, message)) return false;
   return (
+    !mayRefuse(ledger, by, reader) &&
     !delaysOwn(setupAt(ledger, by)) &&
     [...by.policies(tick, message.leftAt), by.policy].every(({ hops }) => hops > 0) &&
     admits(by.policy, 'tell', reader.person, message) &&
@@ -96,6 +105,7 @@ function areConnected(ledger: Ledger, message: Message, from: Phone, to: Phone, 
   const [policy] = to.policies(message.tick, message.tick);
   const tie = policy && tieOf(to, from, policy, to.starts.findLast((tick) => tick < message.tick) ?? 0, toMs);
   return (
+    !mayRefuse(ledger, from, to) &&
     [from, to].every((phone) => phone.wasCalm(fromMs, toMs)) &&
     tie?.name.endsWith('-up') === true &&
     (tie.atMs ?? Infinity) <= fromMs &&
@@ -154,11 +164,16 @@ function maySend(ledger: Ledger, message: Message, from: Phone, to: Phone, isFir
       (/mutuals|friends|pals/.test(policy.tell) && hasAdded(ledger, from, to.person, tick, until)));
   return (
     from !== to &&
+    !refuses(ledger, from, to) &&
+    !(isFirst && isTakenBack(message, to)) &&
     !(until !== undefined && isBarredBefore(ledger, message, to)) &&
     from.policies(tick, until).some(tells) &&
     to.policies(tick).some((policy) => admits(policy, 'hear', from.person, message))
   );
 }
+
+const isTakenBack = ({ by, takenBackFrom }: Message, reader: Phone): boolean =>
+  takenBackFrom?.reader === reader && by.policies(takenBackFrom.tick).every(({ blocked }) => blocked.includes(reader));
 
 /** Calls and changes of trust keep the program's order, so a change bars a later line even if nobody has awaited it. */
 function isBarredBefore(ledger: Ledger, { by, tick, behind = [], isForFamily }: Message, reader: Phone): boolean {

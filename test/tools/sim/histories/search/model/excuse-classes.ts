@@ -13,10 +13,13 @@ export interface Classified {
   readonly manual: string;
   /** Only these apply under `--core`. None is a fault, and each quotes a cell of the guarantees' tables. */
   readonly isCore?: true;
+  /** It also applies under `--outbox`. */
+  readonly isOfOutbox?: true;
   /** It requires an event, a status or an error that has told somebody. */
   readonly isTold?: true;
 }
 
-export const mayApply = ({ settings }: Ledger, { isCore }: Classified): boolean => !settings.core || isCore === true;
+export const mayApply = ({ settings }: Ledger, { isCore, isOfOutbox }: Classified): boolean =>
+  !settings.core || isCore === true || (isOfOutbox === true && !settings.noOutbox);
 
 export const isSilentLoss = (excuse: Classified): boolean => !excuse.isTold && /limit|fault/.test(excuse.class);

@@ -2,7 +2,7 @@
 import { DAY, ITEM_LIFE_MS } from '../history.ts';
 import { isAgent, setupOf } from '../tables/core.ts';
 import { MIN_APART_BYTES } from './circumstances.ts';
-import { offers, wasDurable } from './core-reach.ts';
+import { offers, refuses, wasDurable } from './core-reach.ts';
 import { mayApply, type Classified } from './excuse-classes.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
 import type { Phone, Policy, Report } from './phone.ts';
@@ -103,7 +103,9 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     manual: 'An id is older than `limits.seenRetentionMs`',
     promises: ['once'],
     applies: ({ settings, port }, { message }) =>
-      settings.noOutbox === true && message !== undefined && port.nowMs() - message.atMs > SEEN_RETENTION_MS,
+      (settings.noOutbox ?? settings.outboxLater) === true &&
+      message !== undefined &&
+      port.nowMs() - message.atMs > SEEN_RETENTION_MS,
   },
   'own-after-embargo': {
     class: 'inherent',
@@ -240,6 +242,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'body-lost': {
     class: 'fault',
+    isOfOutbox: true,
     isTold: true,
     manual: 'A large message that the relay has lost holds up later ones.',
     promises: ['closing'],
@@ -251,6 +254,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'behind-lost-body': {
     class: 'fault',
+    isOfOutbox: true,
     isTold: true,
     manual: 'A large message that the relay has lost holds up later ones.',
     promises: ['closing'],
@@ -421,11 +425,14 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
   'awaits-answer': {
     class: 'inherent',
+    isOfOutbox: true,
     isTold: true,
     manual: 'Nothing is sent until `tell` admits the pal',
-    promises: ['confirmed'],
-    applies({ messages }, { phone }) {
+    promises: ['confirmed', 'closes', 'says-why'],
+    applies({ messages, settings }, { phone, promise }) {
+      if (promise !== 'confirmed' && !settings.core) return false;
       const hasAnswered = (friend: Phone): boolean =>
+        phone.policy.mutuals?.includes(friend) ??
         phone.reports.some(({ name, peer }) => name === 'pal-added' && peer?.person === friend.person);
       const lines = messages.filter(({ kind, by, holders }) => kind === 'line' && by === phone && holders.size === 1);
       return (
@@ -433,6 +440,25 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
         phone.policy.friends.some((one) => one.person !== phone.person && !hasAnswered(one))
       );
     },
+  },
+  'awaits-consent': {
+    class: 'choice',
+    isOfOutbox: true,
+    isTold: true,
+    manual: 'A friend whom it refuses gets nothing, and it is asked again every 15 s.',
+    promises: ['closes', 'says-why'],
+    applies: (ledger, { phone }) =>
+      phone.screen.status.unconfirmed > 0 && phone.policy.friends.some((one) => refuses(ledger, phone, one)),
+  },
+  'waits-by-config': {
+    class: 'choice',
+    isOfOutbox: true,
+    isTold: true,
+    manual: '`status.unconfirmed` counts it while nobody else has a copy.',
+    promises: ['closes', 'says-why', 'confirmed'],
+    // Nothing leaves at `hops: 0`, and an open app's line waits for a newcomer.
+    applies: ({ settings }, { phone: { screen, policy } }) =>
+      settings.core === true && screen.status.unconfirmed > 0 && (policy.hops === 0 || policy.tell === 'anybody'),
   },
   'mailbox-full-of-replies': {
     class: 'limit',

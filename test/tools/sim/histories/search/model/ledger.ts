@@ -63,6 +63,8 @@ export interface Message extends Draft {
   orderedFor?: ReadonlyMap<Phone, number>;
   /** A line that has reached its author's log, perhaps after `published$` had ended. */
   isWritten?: true;
+  /** Its author has blocked this reader, who lacked it, and the relay has had the time to learn that. */
+  takenBackFrom?: { readonly reader: Phone; readonly tick: number };
   /** Of an item or a reply, once a device has listed it. */
   address?: string;
   /** A withdrawal after all devices have caught up. */

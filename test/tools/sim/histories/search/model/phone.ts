@@ -97,6 +97,10 @@ export class Phone {
   rolledBackAt = 0;
   /** When its handler last got a message while `seenCount` was at its limit. */
   seenFullAt = 0;
+  /** Its `onWatch` has ceased to refuse a friend. */
+  hasApproved = false;
+  /** When the outbox last took lines back while the app was closed, which counts the losses at its next start. */
+  changedClosedAt = 0;
   screen: Screen = { items: [], replies: [], entries: [], status: { unconfirmed: 0 } };
   readonly reports: Report[] = [];
   /** When it said, at working relays, that the tab can be closed. */

@@ -202,6 +202,20 @@ export function checkScreen(ledger: Ledger, reader: Phone): void {
   }
 }
 
+/**
+ * Whether this run has got only large lines, and only from outboxes. Links do not wait for a handler, and a frame of
+ * small lines is larger than a small log.
+ */
+function hasOnlyRead({ messages, settings }: Ledger, phone: Phone): boolean {
+  const ofRun = messages.filter(({ holders }) => (holders.get(phone) ?? 0) > phone.startedAt);
+  return (
+    !settings.noOutbox &&
+    ofRun.length >= (settings.MAX_RUMORS ?? Infinity) &&
+    ofRun.every(({ by, bytes = 0 }) => by !== phone && bytes >= 2_000) &&
+    !phone.reports.some(({ name, peer, tick }) => name === 'link-up' && peer !== undefined && tick > phone.startedAt)
+  );
+}
+
 /** Telling the user does not justify a loss that has no cause, or that is far from any bound. */
 export function checkReport(ledger: Ledger, phone: Phone, { name, reason, code, peer }: Report): void {
   if (code === 'unexplained') ledger.broke('accounted', `${phone.name} cannot explain a loss for ${peer?.name}`);
@@ -210,6 +224,8 @@ export function checkReport(ledger: Ledger, phone: Phone, { name, reason, code, 
   const hasRoom = ledger.settings.core && (!size || ledger.settings.faultRead !== undefined);
   if (hasRoom && code === 'left-log' && ledger.phones.every((one) => wasDurable(one, 0)))
     ledger.broke('no-needless-loss', `${phone.name} misses messages of ${peer?.name}, without a cause`);
+  if (ledger.settings.core && code === 'too-far-behind' && hasOnlyRead(ledger, phone))
+    ledger.broke('no-needless-loss', `${phone.name} reads outboxes faster than its handler`);
   if (name === 'outbox-trimmed' && ((reason === 'quota' && !quotaBytes) || (reason === 'size' && !size)))
     ledger.broke('no-needless-loss', `${phone.name} sheds messages for its ${reason}`);
 }

@@ -17,7 +17,7 @@ export function lacksCount(duty: Duty, way: Way): boolean {
   const { message } = duty;
   const [, friend] = way;
   if (message.kind !== 'line' || friend === undefined || !isAudited(duty)) return false;
-  if (isStranded(duty, way, message.tick)) return false;
+  if (isStranded(duty, way, message.tick) || message.by.changedClosedAt > message.by.openedAt) return false;
   const hasArrived = [...message.holders.keys()].some(({ person }) => person === friend);
   // It may have left the log before the bar.
   const wasMissed = duty.ledger
@@ -50,7 +50,7 @@ export const isStranded = ({ message }: Duty, [, friend]: Way, after: number): b
 /** In the core, an own line that nobody has is unconfirmed or stranded, whatever kind of reader it has missed. */
 export function checkCounted(ledger: Ledger, author: Phone): void {
   const { settings, phones, port } = ledger;
-  if (settings.pass || author.screen.status.unconfirmed > 0) return;
+  if (settings.pass || !settings.noOutbox || author.screen.status.unconfirmed > 0) return;
   // Some codes come once in a run. A reader can acknowledge a line, and keep nothing of it.
   const isCounted = ({ tick }: Message): boolean =>
     author.reports.some(

@@ -290,7 +290,8 @@ export const CORE_MANNERS = {
 
 export type CoreManners = Drawn<typeof NEW_MANNERS>;
 
-export type Traits = Drawn<typeof TRAITS>;
+/** Only `--outbox` draws an `onWatch` that refuses. */
+export type Traits = Omit<Drawn<typeof TRAITS>, 'onWatch'> & { readonly onWatch?: 'slow' | 'throws' | 'refuses' };
 
 export type CoreSettings = Drawn<
   Pick<typeof CORE_SETTINGS, 'open' | 'oneWay' | 'asleep' | 'byContent' | 'eventsPerTurn'>
@@ -298,9 +299,11 @@ export type CoreSettings = Drawn<
   readonly [Name in keyof Traits as `${Name}Of${Person}`]?: Traits[Name];
 } & {
   readonly core?: true;
+  /** The nodes turn `outbox` on only after the last step. */
+  readonly outboxLater?: true;
   /** The sweep's fault, at the person `faultAt`. `faultWrite` counts that node's writes since the first step. */
   readonly fault?: 'fails' | 'killedBefore' | 'killedAfter';
-  readonly faultAt?: Person;
+  readonly faultAt?: Person | 'Relay';
   readonly faultWrite?: number;
   /** This read fails. It needs no `fault`. */
   readonly faultRead?: number;

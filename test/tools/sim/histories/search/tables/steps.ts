@@ -6,6 +6,7 @@ import { closeAtLine, crashLoop, quit, tick } from '../world/core-actions.ts';
 import * as devices from '../world/device-actions.ts';
 import type { Device } from '../world/device.ts';
 import { farewell } from '../world/farewell.ts';
+import * as outbox from '../world/outbox-actions.ts';
 import * as messages from '../world/message-actions.ts';
 import type { Lie, Relay } from '../world/relay.ts';
 import { meetStranger } from '../world/stranger.ts';
@@ -125,9 +126,11 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
   relayLies: { ...atRelay((relay, { lie = 'replay' }) => relay.tell(lie), { lie: LIES }), isRare: true },
 };
 
-export type CoreStepName = 'farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal';
+export type CoreStepName =
+  | ('farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal')
+  | ('changeClosed' | 'outboxOff' | 'refusedInvite' | 'approve' | 'closeInUpload');
 
-/** With the steps that only `--core` draws. */
+/** With the steps that only `--core` and `--outbox` draw. */
 export const KINDS: Readonly<Record<Step['do'], Kind>> = {
   ...STEPS,
   farewell: { needs: 'call', run: farewell },
@@ -136,4 +139,9 @@ export const KINDS: Readonly<Record<Step['do'], Kind>> = {
   tick: { needs: 'call', run: tick },
   crashLoop: { needs: 'nothing', run: crashLoop },
   deal: { needs: 'call', run: deal },
+  changeClosed: { needs: 'node', run: outbox.changeClosed },
+  outboxOff: { needs: 'nothing', run: outbox.outboxOff },
+  refusedInvite: { needs: 'nothing', run: outbox.refusedInvite },
+  approve: { needs: 'call', run: outbox.approve },
+  closeInUpload: { needs: 'call', run: outbox.closeInUpload },
 };

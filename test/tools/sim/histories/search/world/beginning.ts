@@ -24,6 +24,7 @@ export async function begin(world: World): Promise<void> {
     const dan = new Device(world, 'Dan');
     friendships.push([ann, dan], [cat, dan]);
   }
+  for (const relay of world.relays) await relay.start();
   if (settings.core) return beginCore(world, friendships);
   async function visit(device: Device, work?: () => Promise<unknown>): Promise<void> {
     await device.open();
@@ -34,7 +35,6 @@ export async function begin(world: World): Promise<void> {
     await device.stop();
   }
 
-  for (const relay of world.relays) await relay.start();
   for (const [inviter, guest] of friendships) await visit(inviter, () => befriend(inviter, guest));
   for (const choice of ledger.choices) choice.isSaved = true;
   await visit(ann, () => label(ann, { do: 'label', by: 'Ann', whom: 'Bob' }));
@@ -65,6 +65,8 @@ async function beginCore(world: World, friendships: readonly (readonly [Device, 
     device.version = setupOf(settings, device.phone.person).version ?? 'whole';
     await device.open();
   }
+  // An inviter that does not listen needs its address at the relay.
+  if (!settings.noOutbox) await machine.time.pass(2 * SECOND);
   for (const [inviter, guest] of friendships) await befriend(inviter, guest);
   for (const choice of ledger.choices) choice.isSaved = true;
   for (const device of world.devices) {

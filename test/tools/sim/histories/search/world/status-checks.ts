@@ -14,8 +14,11 @@ export const PATIENCE_MS = 20 * SECOND;
 export async function awaitClosing(device: Device, step: Step): Promise<void> {
   const { world, uplink, phone } = device;
   const { relays, ledger } = world;
-  if (await world.until(() => !device.isOpen || device.mayClose, PATIENCE_MS)) return;
-  if (!uplink.isGood || step.fullDisk || step.clockDays) return;
+  const { handler, writeMs = 0 } = setupOf(world.settings, phone.person);
+  // The status waits for the app's own handlers and disk.
+  const patienceMs = handler === 'slow' || writeMs > 100 ? 3 * PATIENCE_MS : PATIENCE_MS;
+  if (await world.until(() => !device.isOpen || device.mayClose, patienceMs)) return;
+  if (!world.hasOutboxes || !uplink.isGood || step.fullDisk || step.clockDays) return;
   device.look();
   const { status } = device.app;
   const says = `${device.name} says ${JSON.stringify({ ...status, online: undefined })}`;

@@ -22,11 +22,12 @@ export async function take(world: World, step: Step): Promise<void> {
     device.kill();
   }
   removeException();
+  for (const relay of world.relays) if (relay.hasCrashed) await relay.start();
   device.uplink.mend();
   device.clockErrorMs = 0;
   device.disk.crash = undefined;
   device.disk.isFull = false;
-  for (const { disk } of world.devices) disk.writesToFailure = disk.readsToFailure = Infinity;
+  for (const { disk } of world.computers) disk.writesToFailure = disk.readsToFailure = Infinity;
   device.noteCalm();
 }
 

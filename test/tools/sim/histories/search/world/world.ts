@@ -26,12 +26,14 @@ export class World {
   /** See places.ts. */
   readonly cells = new Set<string>();
   readonly lines: string[] = [];
+  hasOutboxes: boolean;
   readonly #isLogged: boolean;
 
   constructor({ seed, settings, steps }: History, isLogged: boolean) {
     this.seed = seed;
     this.settings = settings;
     this.hasList = steps.some((step) => step.do === 'addToList');
+    this.hasOutboxes = !settings.noOutbox && !settings.outboxLater;
     this.#isLogged = isLogged;
     this.ledger = new Ledger(settings, { nowMs: () => machine.time.nowMs, log: (...parts) => this.log(...parts) });
     machine.reset(seed, (error) => this.failed('no-crash', error));
