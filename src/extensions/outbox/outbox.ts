@@ -181,13 +181,13 @@ export class Outbox implements HostOutbox {
       mailReader: this.#mailReader,
       mailWriter: this.#mailWriter,
       backupWriter: this.#backupWriter,
+      writer: (): AppWriter | undefined => attached.parts?.writer,
     };
     const surveyor = new StemSurveyor(app, { ...shared, clock: this.#port.clock });
     const view = new AppView(app, {
       ...shared,
       surveyor,
       uploads: this.#uploadsOf(app.topic),
-      writer: () => attached.parts?.writer,
       trustChanged: () => this.trustChanged(),
       detached: () => this.#attached.delete(app.topic),
     });

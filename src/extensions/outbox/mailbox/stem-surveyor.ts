@@ -7,6 +7,7 @@ import { contextOf } from '../format/outbox-keys.ts';
 import type { KeeperLinks } from '../relays/keeper-links.ts';
 import type { OutboxReader } from '../reading/outbox-reader.ts';
 import type { OutboxRecords } from '../saved/outbox-records.ts';
+import type { AppWriter } from '../writing/app-writer.ts';
 import type { MailReader } from './mail-reader.ts';
 
 export interface StemSurveyorPort {
@@ -16,6 +17,7 @@ export interface StemSurveyorPort {
   readonly links: KeeperLinks;
   readonly reader: OutboxReader;
   readonly mailReader: MailReader;
+  writer(): AppWriter | undefined;
 }
 
 /** For so long after their answers, the relays' sessions count as alive (our choice). */
@@ -28,6 +30,8 @@ export class StemSurveyor {
   #isProbing = false;
   #probedMs = -Infinity;
   #hasNews = false;
+  /** How many pals `onWatch` had accepted at the last survey. */
+  #acceptedCount = 0;
   #isClosed = false;
 
   constructor(app: AttachedApp, port: StemSurveyorPort) {
@@ -53,7 +57,8 @@ export class StemSurveyor {
       if (Math.abs(this.#port.clock.now() - this.#probedMs) < ALIVE_MS) return this.#survey(true);
       void this.#probe();
     }
-    if (needs.has('survey') || (needs.has('proxy') && this.#hasNews)) this.#survey(false);
+    const hasNews = (): boolean => this.#hasNews || (this.#accepted?.size ?? 0) > this.#acceptedCount;
+    if (needs.has('survey') || (needs.has('proxy') && hasNews())) this.#survey(false);
   }
 
   /** New rumors get their proxies before the last uploads. @returns `undefined` if there is nothing to wait for */
@@ -61,6 +66,11 @@ export class StemSurveyor {
     this.#isClosed = true;
     if (this.#app.stems?.needs().has('survey') === true) this.#survey(false);
     return this.#surveying;
+  }
+
+  /** As on a link, only a pal whom `onWatch` has accepted can be a proxy. `undefined` without that handler. */
+  get #accepted(): ReadonlySet<PeerId> | undefined {
+    return this.#app.answersWatches ? (this.#port.writer()?.accepted ?? new Set()) : undefined;
   }
 
   get #isReading(): boolean {
@@ -86,7 +96,9 @@ export class StemSurveyor {
 
   #survey(isRead: boolean): void {
     const { audiences, records } = this.#port;
-    const pals = audiences.targets.filter((pal) => records.contacts.takesMail(pal));
+    const accepted = this.#accepted;
+    const pals = audiences.targets.filter((pal) => records.contacts.takesMail(pal) && accepted?.has(pal) !== false);
+    this.#acceptedCount = accepted?.size ?? 0;
     const uploads = new Map(pals.map((pal) => [pal, this.#lastUploadMs(pal)]));
     this.#hasNews = false;
     this.#surveying = this.#app.surveyed({ isRead, uploads }).then((isHandled) => {
