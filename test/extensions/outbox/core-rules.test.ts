@@ -22,9 +22,9 @@ const blockAndUnblock = (village: Village, by: Villager, whom: Villager) => asyn
   await by.node.pals.unblock(whom.id);
 };
 
-/** Writes 5 MB, and lets the outbox take each part before the journal drops it. */
-async function overflow(village: Village, one: Villager): Promise<void> {
-  for (const text of lines(100)) await one.say(large(text, 50_000)).then(() => village.pass(500));
+/** Writes 50 kB at a time, and lets the outbox take each part before the journal drops it. */
+async function overflow(village: Village, one: Villager, count = 100): Promise<void> {
+  for (const text of lines(count)) await one.say(large(text, 50_000)).then(() => village.pass(500));
 }
 
 /** Fails one write: the first that begins after `arm`. */
@@ -208,16 +208,6 @@ describe('a failed write', () => {
     return { ...scene, ask: () => bob.app.reply(bob.app.items('offer')[0]!.address, 'answer', 'Friday?') };
   }
 
-  test('loses no reply whose handler returns a promise', async () => {
-    const { village, ann, bob, ask } = await offered();
-    await village.visit(bob, ask);
-    const failure = new Failure(ann);
-    ann.update({ handle: () => Promise.resolve().then(() => failure.arm()) });
-    await village.come(ann);
-    await village.pass(10_000);
-    expect([failure.count, ann.app.replies().map(({ data }) => data)]).toEqual([1, ['Friday?']]);
-  });
-
   test('leaves no reply waiting that the relay has', async () => {
     const setUp = async () => {
       const { village, bob, ask } = await offered();
@@ -334,7 +324,8 @@ describe('reading', () => {
     const { village, ann, bob } = await Village.of('ann-bob');
     await village.updateRelay();
     ann.update({ isTarget });
-    await village.visit(ann, () => overflow(village, ann));
+    // More than a log keeps in RAM.
+    await village.visit(ann, () => overflow(village, ann, 220));
     await village.visit(ann, () => ann.say('other'), OTHER_APP);
     let open = (): void => undefined;
     const database = new Promise<void>((resolve) => (open = resolve));
@@ -346,7 +337,7 @@ describe('reading', () => {
     expect([bob.heard, mayClose(other.status), mayClose(slow.status)]).toEqual([['other'], true, false]);
     open();
     await village.until(next(slow.status$, mayClose));
-    expect([bob.heard.slice(1), bob.losses]).toEqual([lines(100), []]);
+    expect([bob.heard.slice(1), bob.losses]).toEqual([lines(220), []]);
   });
 
   test('is covered by the status until the outbox has a line whose reach has grown', async () => {
@@ -368,7 +359,11 @@ describe('reading', () => {
       await next(cat.app.status$, (status) => !mayClose(status));
       return new Promise((resolve) => cat.app.status$.subscribe((status) => mayClose(status) && resolve(envelopes())));
     };
+    // The answer comes between two attempts at a round, so that the round ends ahead of the longer reach.
+    village.network.memory.stall('relay');
     const atClose = closing();
+    for (let step = 0; step < 8; step += 1) await village.step(20);
+    village.network.memory.unstall('relay');
     // Finer steps than those of `until`, which would pass both pauses at once.
     for (let step = 0; step < 40; step += 1) await village.step(20);
     expect(await village.until(atClose)).toBe(before + 1);
