@@ -19,7 +19,7 @@ const files = testFilesIn(ROOT);
 /** Groups, stores, classes, devices and the integrations, with their histories and their tests in a browser. */
 const MAY_DIVIDE = [
   /^test\/(extensions\/(groups|in-group|replicas|devices)|integrations)\//,
-  /^test\/tools\/sim\/histories\/[^/]+$/,
+  /^test\/search\/groups\//,
   /^test\/browser\/(pending-changes|start-afresh)/,
   /^test\/repository\/nightly\./,
 ];

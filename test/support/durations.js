@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 const SECONDS_BY_TIER = { unit: 1, integration: 5, e2e: 15, browser: 60, postgres: 60, mutation: 200 };
 const SECONDS_OTHERWISE = 20;
 /** Long for their tier. */
-const LONG = /^test\/(chaos|tools\/sim\/histories)\/|page\.test|guides|interop|kill/;
+const LONG = /^test\/(chaos|search)\/|page\.test|guides|interop|kill/;
 const LONG_SECONDS = 100;
 
 /** Lines of `.ci/times/files.tsv`. */

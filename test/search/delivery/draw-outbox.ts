@@ -1,0 +1,33 @@
+/** The generator of `--outbox`: a history of the core among friends with outboxes, and some scenes at that seam. */
+import { seededRandom } from '../../../src/base/random.ts';
+import { drawCore } from './draw-core.ts';
+import type { History, Step } from './history.ts';
+import { OUTBOX_SCENES, OUTBOX_SETTINGS } from './tables/outbox.ts';
+
+/** Strangers have no outboxes, and the whole search draws `pass` with its mailboxes. */
+const LEFT_OUT = /^(noOutbox|open|pass)/;
+
+export function drawOutbox(seed: number): History {
+  const random = seededRandom(`outbox ${seed}`);
+  const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
+  const core = drawCore(seed);
+  const kept = Object.entries(core.settings).filter(([name]) => !LEFT_OUT.test(name));
+  const drawn = Object.entries(OUTBOX_SETTINGS).filter(([, percent]) => random.below(100) < percent);
+  const settings = { ...Object.fromEntries(kept), ...Object.fromEntries(drawn.map(([name]) => [name, true])) };
+  // In most histories, people are seldom online together.
+  const staysPercent = pick([0, 20, 100]);
+  const alone = ({ stays, ...step }: Step): Step =>
+    stays && random.below(100) < staysPercent ? { ...step, stays } : step;
+  const blocks = core.steps.map((step): readonly Step[] => [alone(step)]);
+  for (let left = pick([1, 1, 2]); left > 0; left -= 1) {
+    const [lead, friend] = pick([
+      ['Ann', 'Bob'],
+      ['Bob', 'Cat'],
+      ['Cat', 'Bob'],
+    ] as const);
+    const scene = pick(OUTBOX_SCENES)(lead, friend);
+    Object.assign(settings, scene.settings);
+    blocks.splice(random.below(blocks.length + 1), 0, scene.steps);
+  }
+  return { seed, settings, steps: blocks.flat() };
+}
