@@ -20,6 +20,8 @@ test("`npm run test:core` has the core's tests of all tiers, and `PART=rest` has
     expect.arrayContaining([
       'test/node/trust.test.ts',
       'test/node/kill.slow.test.ts',
+      'test/search/delivery/core.test.ts',
+      'test/search/reach/reach.test.ts',
       'test/wire/versions.test.ts',
       'test/tabs/browser/page-end.test.ts',
       'test/tools/cli/relay.test.ts',

@@ -163,8 +163,10 @@ describe('names', () => {
     });
     expect(used.length).toBeGreaterThan(10);
     const missing = unnamed(used).filter((tag) => !protocol.includes(`"${tag}"`));
-    // Only a node itself makes these, for the certificates and addresses of its transports.
-    expect(new Set(missing)).toEqual(new Set(['hearsay/1 transport', 'hearsay/1 rtc', 'hearsay/1 mqtt call']));
+    // Only a node itself makes these: for the certificates and addresses of its transports, and for its own disk.
+    expect(new Set(missing)).toEqual(
+      new Set(['hearsay/1 transport', 'hearsay/1 rtc', 'hearsay/1 mqtt call', 'hearsay/1 last network']),
+    );
   });
 
   test('every built-in mark on the wire is listed', () => {

@@ -18,7 +18,7 @@ test.each(SEEDS)('history %i of the core keeps every promise', async (seed) => {
 });
 
 test.each(Object.entries(STORIES))(
-  'every promise holds at each failed read, each failed write and each kill, if %s',
+  'every promise holds at each failed read, and at each failed write and each kill, if %s',
   async (_, story) => {
     const { diskCounts, duties } = await runOrShrink(pool, story);
     const histories = faultsOf(story, diskCounts);

@@ -1,12 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { firstOrFurther, hasFurtherRows } from '../../support/nightly.ts';
 import { drawOutbox } from './draw-outbox.ts';
 import { printed } from './history.ts';
 import { openSearch, runOrShrink, type SearchPool } from './search-pool.ts';
 import { faultsOf, OUTBOX_STORIES } from './sweep.ts';
 
-const SEEDS = Array.from({ length: 200 }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: 25 }, (_, at) => at + 1);
 
 let pool: SearchPool;
 beforeAll(async () => {
@@ -14,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(firstOrFurther(SEEDS, 25))('history %i of the core over outboxes keeps every promise', async (seed) => {
+test.each(SEEDS)('history %i of the core over outboxes keeps every promise', async (seed) => {
   expect((await runOrShrink(pool, drawOutbox(seed))).violation).toBeUndefined();
 });
 
@@ -24,7 +23,7 @@ test.each(Object.entries(OUTBOX_STORIES))(
     const { diskCounts, duties } = await runOrShrink(pool, story);
     const histories = faultsOf(story, diskCounts);
     const failures: string[] = [];
-    for (const history of hasFurtherRows() ? histories : []) {
+    for (const history of histories) {
       const { violation, features } = await pool.run(history);
       const failure = features.includes('faultStruck') ? violation?.text : 'The fault has not struck.';
       if (failure !== undefined) failures.push(`${failure}\n${printed(history)}`);
