@@ -15,7 +15,7 @@ import { PageSender } from './page-sender.ts';
 import { quarantinedOffers } from './quarantined-calls.ts';
 import type { Segment } from './segments.ts';
 import { digestOf, type LoggedCall } from './stored-calls.ts';
-import { PROBE_WIRE } from './running-catch-ups.ts';
+import { PROBE_WIRE } from './catch-up-wires.ts';
 
 /** A page has about this many bytes of calls, and leaves when at most as many are unacknowledged (our choice). */
 const WINDOW_BYTES: number = 512 * 1024;

@@ -22,10 +22,10 @@ import type { CallLog } from './call-log.ts';
 import { isPosition, RESUME } from './catch-up-pokes.ts';
 import { CatchUpReceiver } from './catch-up-receiver.ts';
 import { CatchUpSender } from './catch-up-sender.ts';
+import { CAUGHT_UP_WIRE, FORGOTTEN_WIRE } from './catch-up-wires.ts';
 import { eventEffect } from '../../../wrapper/effects/event-effects.ts';
 import { laterOn } from './object-events.ts';
 import { PageReceiver } from './page-receiver.ts';
-import { catchUps, CAUGHT_UP_WIRE, FORGOTTEN_WIRE } from './running-catch-ups.ts';
 import { hasRoomForStrangers, isStranger } from './stranger-share.ts';
 
 const CROWDED = eventEffect({
@@ -59,7 +59,6 @@ export class CatchUp implements ObjectLog<ObjectTask> {
     this.#exchange = exchange;
     this.#bowl = bowl;
     this.#hops = core.config.hops;
-    catchUps.set(bowl.run, this);
   }
 
   start(bowl: Bowl): readonly Effect[] {

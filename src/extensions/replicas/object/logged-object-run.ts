@@ -11,6 +11,7 @@ import { QUARANTINE_KEYS } from '../../../wrapper/saved/reserved-names.ts';
 import { callLogOf } from './call-log.ts';
 import { CURSOR, RESUME } from './catch-up-pokes.ts';
 import { CatchUp } from './catch-up.ts';
+import { catchUps } from './running-catch-ups.ts';
 import { hooksOf } from './hooks-of.ts';
 import type { CheckedObject } from './options.ts';
 
@@ -20,6 +21,7 @@ export class LoggedObjectRun extends GossipRun {
   constructor({ inner, code }: Wrapped<unknown>, object: CheckedObject, exchange: ObjectExchange, bowl: Bowl) {
     super(inner, code, bowl, hooksOf(object, bowl));
     this.#catchUp = new CatchUp(callLogOf(bowl, object), this.core, exchange, code, bowl);
+    catchUps.set(bowl.run, this.#catchUp);
   }
 
   override poke(command: MarkedData, bowl: Bowl): Effects {
