@@ -36,7 +36,7 @@ interface Draft {
   readonly isForFriends?: boolean;
   /** Its author's `outgoing` drops it, or gives it no hops. */
   readonly isLocal?: boolean;
-  /** An agent's timer has published it, in the event that saves it. */
+  /** Set if an agent's timer has made it: whether the event that saves it has also published it. */
   readonly isTimed?: boolean;
   /** The changes of trust that its author had called, and that had not resolved. */
   readonly behind?: readonly Choice[];

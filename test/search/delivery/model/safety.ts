@@ -108,6 +108,8 @@ function overtaker(reader: Phone, message: Message, src: Phone): Message | undef
   const hasWaited = ({ holders }: Message): boolean => (holders.get(reader) ?? Infinity) < reader.openedAt;
   const isOrdered = (other: Message): boolean =>
     message.mark === 'line' || (message.mark === 'extra-line' && hasWaited(message) && !hasWaited(other));
+  // A timer takes its place in the queue when it is due, and the model numbers its line only once the handler runs.
+  const mayBeEarlier = (other: Message): boolean => other.isTimed !== undefined && message.isTimed === undefined;
   if (mayHaveNewPlace) return undefined;
   for (const [other, from] of reader.handled)
     if (
@@ -116,6 +118,7 @@ function overtaker(reader: Phone, message: Message, src: Phone): Message | undef
       isOrdered(other) &&
       other.by === message.by &&
       other.number > message.number &&
+      !mayBeEarlier(other) &&
       placeOf(other) > placeOf(message) &&
       !wasHandledFirst(other)
     )
