@@ -15,7 +15,6 @@ export const PASSWORD: string;
 export function startPostgres(tls?: { cert: string; key: string }, hba?: readonly string[]): Promise<Server>;
 /** In transaction mode. */
 export function startPgBouncer(before: Server): Promise<Server>;
-export function freePort(): Promise<number>;
 export function startNginx(
   port: number,
   files: Readonly<Record<string, string>>,

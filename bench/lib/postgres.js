@@ -2,11 +2,11 @@
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import process from 'node:process';
 import { promisify } from 'node:util';
+import { freePort } from './free-port.js';
 
 export const PASSWORD = 'only-for-loopback';
 
@@ -71,14 +71,6 @@ export async function startNginx(port, files) {
   const args = ['-p', cwd, '-c', 'nginx.conf', '-e', 'stderr', '-g', globals];
   const { stop } = await startServer('nginx', args, { cwd, port, ready: /start worker process \d/, signal: 'SIGTERM' });
   return { stop, log: () => readFileSync(join(cwd, 'nginx.log'), 'utf8') };
-}
-
-export async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
-  await once(server.close(), 'close');
-  return port;
 }
 
 /**

@@ -11,6 +11,7 @@ import process, { argv } from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createNode, defineMarks, withGossip } from 'hearsay';
 import * as z from 'zod';
+import { freePort } from './free-port.js';
 import { median } from './statistics.js';
 
 const [seconds, perSecond] = [Number(argv[2]), Number(argv[3])];
@@ -76,13 +77,6 @@ async function listening(server) {
     server.listen(0, '127.0.0.1', () => resolve()),
   );
   return /** @type {import('node:net').AddressInfo} */ (server.address()).port;
-}
-
-async function freePort() {
-  const server = createServer();
-  const port = await listening(server);
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 const most = seconds * perSecond;

@@ -17,7 +17,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { createNode, identityFromSeed } from '../../dist/index.js';
-import { freePort, startPostgres } from '../lib/postgres.js';
+import { freePort } from '../lib/free-port.js';
+import { startPostgres } from '../lib/postgres.js';
 import { startRoundRobin } from '../lib/round-robin.js';
 
 /** The build has no types for its internal modules. @param {string} path */

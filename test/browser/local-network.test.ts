@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { freePort } from '../../bench/lib/free-port.js';
 import { createNode, wsTransport, type HearsayNode } from '../../src/index.ts';
 import { findChromium, openBrowser, type Browser } from './chromium.ts';
 import type { page as inPage } from './page.ts';
@@ -46,9 +47,7 @@ beforeAll(async () => {
   if (chromium === undefined) return;
   server = await serve({ '/page.js': await bundle(SCRIPT) });
   const transports = [wsTransport({ origins: ['*'] })];
-  ann = await createNode({ dir, listen: 'ws://127.0.0.1:0', transports });
-  const { port } = new URL(ann.addresses[0]!);
-  await ann.close();
+  const port = await freePort();
   startAnn = () => createNode({ dir, listen: `ws://127.0.0.1:${port}`, announce: `ws://${ANN}:${port}`, transports });
   const spaces = [server.port, port].map((one) => `127.0.0.1:${one}=public`).join();
   browser = await openBrowser(

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { freePort } from '../../bench/lib/free-port.js';
 import { filter, firstValueFrom } from 'rxjs';
 import { createNode, defineMarks, withGossip, wsTransport, type AppOf, type HearsayNode } from '../../src/index.ts';
 import { findChromium, openBrowser, type Browser, type Tab } from './chromium.ts';
@@ -64,7 +65,7 @@ let ann: HearsayNode;
 let atAnn: AppOf<typeof talk>;
 const tabs: Tab[] = [];
 
-const openAnn = async (port = 0): Promise<void> => {
+const openAnn = async (port: number): Promise<void> => {
   ann = await createNode({
     dir: join(dir, 'ann'),
     listen: `ws://127.0.0.1:${port}`,
@@ -83,7 +84,7 @@ const start = (tab: Tab, place: string, wait = false): Promise<string> =>
 const nextAtAnn = async (): Promise<unknown> => (await firstValueFrom(atAnn.received$)).data;
 
 const inBrowser = (): void => {
-  beforeEach(() => openAnn());
+  beforeEach(async () => openAnn(await freePort()));
   afterEach(async () => {
     for (const tab of tabs.splice(0)) await tab.close();
     await ann.close();

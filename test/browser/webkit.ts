@@ -3,8 +3,8 @@
  * HEARSAY_BROWSER=webkit xvfb-run -a npm test -- test/browser/tab.test.ts
  */
 import { spawn } from 'node:child_process';
-import { createServer, type AddressInfo } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import { freePort } from '../../bench/lib/free-port.js';
 import type { Browser, Tab } from './chromium.ts';
 
 export const WEBKIT = 'WebKitWebDriver';
@@ -79,14 +79,6 @@ async function startSession(person: string | undefined): Promise<Session> {
       driver.kill();
     },
   };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 export async function openWebKit(): Promise<Browser> {

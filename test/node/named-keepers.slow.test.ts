@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
+import { freePort } from '../../bench/lib/free-port.js';
 import { createIdentity, createNode, type HearsayNode, type NodeOptions } from '../../src/index.ts';
 import { next } from '../support/nodes.ts';
 import { runList } from './status/lists.ts';
@@ -21,7 +22,7 @@ async function start(options: NodeOptions): Promise<HearsayNode> {
 /** Ann and Bob meet in a group, and go offline. */
 async function circle(relayOptions: NodeOptions = {}, option: 'keepers' | 'bootstrap' = 'keepers') {
   const ofRelay = { identity: createIdentity(), storeForAnybody: { maxBytes: 2 ** 24 }, ...relayOptions };
-  const relay = await start({ relay: 'anybody', listen: 'ws://127.0.0.1:0', ...ofRelay });
+  const relay = await start({ relay: 'anybody', listen: `ws://127.0.0.1:${await freePort()}`, ...ofRelay });
   const url = relay.addresses[0]!.split('#')[0]!;
   const user = (name: string) => {
     const dir = newDir();

@@ -1,10 +1,11 @@
 /** Who has a listening port, with real processes and sockets. */
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { freePort } from '../../bench/lib/free-port.js';
 import { createNode } from '../../src/index.ts';
 import { spawnFixture } from '../support/child.ts';
 import { next } from '../support/nodes.ts';
@@ -26,14 +27,6 @@ async function withWorkers<T>(listen: string, count: number, use: (workers: Work
   } finally {
     await primary.kill();
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
 }
 
 test('workers that let the system choose have a port each, so their invites work', async () => {

@@ -3,7 +3,8 @@
 // or a later event must count it. A call that nobody's choice has touched since must arrive, and no other may.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Daemon, freePort, untilQuiet } from './delivery-scene.js';
+import { freePort } from '../../../bench/lib/free-port.js';
+import { Daemon, untilQuiet } from './delivery-scene.js';
 
 const NAMES = ['ann', 'bob', 'cat', 'dan'];
 const [ROUNDS, ROUND_MS] = [40, 150];

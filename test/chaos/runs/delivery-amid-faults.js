@@ -2,7 +2,8 @@
 // of Bob's and Cat's agents must have each tip exactly once, and their handlers must have had each.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Daemon, freePort, untilQuiet } from './delivery-scene.js';
+import { freePort } from '../../../bench/lib/free-port.js';
+import { Daemon, untilQuiet } from './delivery-scene.js';
 
 const NAMES = ['ann', 'bob', 'cat'];
 const BURST = 30;

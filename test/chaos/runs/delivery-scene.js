@@ -3,24 +3,16 @@ import { fork, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { freePort } from '../../../bench/lib/free-port.js';
 
 const SEGMENT_BYTES = 32 * 2 ** 20;
 /** A run ends once nothing has arrived for longer than any wait for a missing message. */
 const QUIET_MS = 70_000;
-
-export async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address();
-  await once(server.close(), 'close');
-  return port;
-}
 
 export async function end(child, signal) {
   if (child?.kill(signal)) await once(child, 'exit');

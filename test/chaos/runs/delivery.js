@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { amidChanges } from './delivery-amid-changes.js';
 import { withFullDisks, withSlowProxy } from './delivery-amid-faults.js';
-import { Daemon, end, freePort, inScene, untilQuiet } from './delivery-scene.js';
+import { freePort } from '../../../bench/lib/free-port.js';
+import { Daemon, end, inScene, untilQuiet } from './delivery-scene.js';
 
 const NAMES = ['ann', 'bob', 'cat', 'dan'];
 const SIZES = [0, 100, 2_000, 50_000];

@@ -1,5 +1,6 @@
 /** Groups whose members reach each other only through `hearsay relay`. */
 import { expect, test } from '@jest/globals';
+import { freePort } from '../../../bench/lib/free-port.js';
 import { next } from '../../support/nodes.ts';
 import { end } from './processes.ts';
 import { SEED, startRelay } from './relay-process.ts';
@@ -25,7 +26,7 @@ test.each([3, 7])('a group of %i goes on when its inviter has left', async (size
 
 test('no change is lost when the relay is killed, and redeployed with its seed and no disk', async () => {
   const deploy = (port: number) => startRelay([], { HEARSAY_SEED: SEED, PORT: `${port}` });
-  const relay = await deploy(0);
+  const relay = await deploy(await freePort());
   const members = await groupAt(relay.url, 4);
   const write = (): Promise<unknown> => Promise.all(members.map(({ add }) => add(5)));
   const inFlight = write();

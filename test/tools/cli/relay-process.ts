@@ -1,4 +1,5 @@
 /** Starts `hearsay relay` in a process of its own, on loopback. */
+import { freePort } from '../../../bench/lib/free-port.js';
 import { spawnModule, type Running } from '../../support/child.ts';
 
 export const SEED: string = '5e'.repeat(32);
@@ -26,8 +27,9 @@ export function spawnRelay(args: readonly string[], env: NodeJS.ProcessEnv = {})
   });
 }
 
+/** Its port is reserved, so that a test can start another relay there. */
 export async function startRelay(args: readonly string[] = [], env?: NodeJS.ProcessEnv): Promise<Relay> {
-  const running = spawnRelay(['--json', ...args], env);
+  const running = spawnRelay(['--json', ...args], { PORT: String(await freePort()), ...env });
   const { id, port, url, metricsPort } = JSON.parse(await running.line()) as Relay & { metricsPort?: number };
   const counts = async (): Promise<Counts> =>
     (await fetch(`http://127.0.0.1:${port}/health`)).json() as Promise<Counts>;

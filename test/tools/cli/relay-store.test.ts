@@ -1,6 +1,7 @@
 /** `hearsay relay --store` as the keeper of users who are never online together. */
 import { rmSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
+import { freePort } from '../../../bench/lib/free-port.js';
 import { Command } from 'commander';
 import { merge } from 'rxjs';
 import { checkOptions } from '../../../src/node/options.ts';
@@ -33,7 +34,7 @@ test.each([
 test('users who are never online together get all changes, also after kill -9 and after a wiped volume', async () => {
   const dir = newDir();
   const deploy = (port: number) => startRelay(['--store', '16MB', '-d', dir], { HEARSAY_SEED: SEED, PORT: `${port}` });
-  const first = await deploy(0);
+  const first = await deploy(await freePort());
   const [ann, bob] = await pair({ keepers: [first.url] });
   expect([await visit(ann, 3), await visit(bob, 2)]).toEqual([0, 3]);
 

@@ -3,7 +3,7 @@ import { symlinkSync, writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import { build } from 'esbuild';
-import { freePort } from '../../../../bench/lib/postgres.js';
+import { freePort } from '../../../../bench/lib/free-port.js';
 import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
 import * as today from '../../../../src/index.ts';
 import { spawnModule } from '../../../support/child.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect } from '@jest/globals';
-import { freePort } from '../../../../bench/lib/postgres.js';
+import { freePort } from '../../../../bench/lib/free-port.js';
 import { createNode, withGossip, defineMarks } from '../../../../src/index.ts';
 import { testWithTmpfs } from '../../../chaos/mounts.ts';
 import { SmallDisk } from '../../../chaos/runs/small-disk.ts';

@@ -1,7 +1,8 @@
 /** `hearsay relay --database`: processes on one PostgreSQL, behind a round-robin balancer. */
 import { execFileSync } from 'node:child_process';
 import { afterEach, expect, test } from '@jest/globals';
-import { freePort, PASSWORD, startPgBouncer } from '../../../../bench/lib/postgres.js';
+import { freePort } from '../../../../bench/lib/free-port.js';
+import { PASSWORD, startPgBouncer } from '../../../../bench/lib/postgres.js';
 import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
 import { createNode, wsTransport } from '../../../../src/index.ts';
 import { ManualClock } from '../../../support/clock.ts';
