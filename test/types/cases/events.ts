@@ -5,6 +5,7 @@ import * as z from 'zod';
 import {
   args,
   defineMarks,
+  tabNode,
   withGossip,
   type AgentEvent,
   type EmitterOf,
@@ -61,6 +62,19 @@ withGossip(emitter, { events, marks }); // expect: TS2769
 withGossip(emitter, { marks }); // expect: TS2769
 withGossip({ lines: [] }, { events }); // expect: TS2769
 withGossip(new Set<string>(), { methods: { add: z.string() }, accept: () => true }); // expect: TS2769
+
+// An app without an object.
+const bare = await node.run(
+  'bare',
+  withGossip({}, { events: { ...events, by: { schema: z.number(), signed: true } } }),
+);
+bare.received$.subscribe((event) => (event.mark === 'chat' ? event.data.trim() : event.data.toFixed()));
+void bare.publish('chat', 1); // expect: TS2345
+const inTab = tabNode({ dir: 'bare' }).run('bare', withGossip({}, { events, accept: ({ data }) => data.length > 0 }));
+inTab.received$.subscribe(({ data }) => data.trim());
+void inTab.publish('talk', ''); // expect: TS2345
+declare const instance: Map<string, string>;
+withGossip(instance, { events }); // expect: TS2769
 
 // An event's name completes, and takes any string.
 export const own: AgentEvent = { name: String('of-a-wrapper') };

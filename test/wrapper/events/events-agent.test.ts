@@ -256,7 +256,9 @@ test('a promise of `next` that rejects is reported, and a signed event names its
 });
 
 test.each<[string, object, object]>([
-  ['target', {}, { events }],
+  ['target', { lines: [] }, { events }],
+  ['target', new (class Chat {})(), { events }],
+  ['target', Object.create({ say() {} }) as object, { events }],
   ['events', new EventEmitter(), { events: {} }],
   ['events', new EventEmitter(), { events: ['chat'] }],
   ['events.chat', new EventEmitter(), { events: { chat: 'string' } }],
