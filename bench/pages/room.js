@@ -23,7 +23,7 @@ const SETTLE_MS = 6_000;
 const roundTripMs = Number(process.argv[2] ?? 50);
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const chapter = readFileSync(`${root}docs/manual/4-pages.md`, 'utf8');
-const [html, script] = ['html', 'js'].map((name) => chapter.split(`\`\`\`${name}\n`)[1]?.split('```')[0] ?? '');
+const [html, script] = ['html', 'ts'].map((name) => chapter.split(`\`\`\`${name}\n`)[1]?.split('```')[0] ?? '');
 const STOPWATCH = `<script>
   const log = document.querySelector('pre');
   window.shown = new Promise((end) => new MutationObserver(() => log.textContent && end(performance.now())).observe(log, { childList: true }));
@@ -61,7 +61,7 @@ process.on('exit', () => relay.kill());
 relayPort = JSON.parse(String(await once(relay.stdout, 'data'))).port;
 
 const { outputFiles } = await build({
-  stdin: { contents: script?.replace('ws://127.0.0.1:7700', relayUrl) ?? '', resolveDir: root },
+  stdin: { contents: script?.replace('ws://127.0.0.1:7700', relayUrl) ?? '', loader: 'ts', resolveDir: root },
   tsconfigRaw: '{}',
   bundle: true,
   splitting: true,
@@ -72,7 +72,7 @@ const { outputFiles } = await build({
   write: false,
 });
 const files = new Map(outputFiles.map(({ path, contents }) => [path, gzipSync(contents)]));
-files.set('/', gzipSync(html + STOPWATCH));
+files.set('/', gzipSync(html?.replace('/main.ts', '/main.js') + STOPWATCH));
 const host = createServer(({ url = '' }, response) => {
   const type = url === '/' ? 'text/html' : 'text/javascript';
   response.writeHead(200, { 'Content-Type': type, 'Content-Encoding': 'gzip' }).end(files.get(url) ?? gzipSync(''));

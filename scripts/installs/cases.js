@@ -57,8 +57,8 @@ const page = (script) => ({
 
 /** The room of the manual, as it stands there. run.js opens it in two profiles, with the package's relay. */
 const [ROOM_HTML] = blocksIn('docs/manual/4-pages.md', 'html');
-const [ROOM_SCRIPT] = blocksIn('docs/manual/4-pages.md', 'js');
-const ROOM = { 'index.html': ROOM_HTML, 'main.js': ROOM_SCRIPT };
+const [ROOM_SCRIPT] = blocksIn('docs/manual/4-pages.md', 'ts');
+const ROOM = { 'index.html': ROOM_HTML, 'main.ts': ROOM_SCRIPT };
 const NO_AWAIT = 'Write [no top-level `await`](../manual/4-pages.md#rules-for-a-page).';
 
 /** The guide's recipe, around a service whose edits show in what it receives. server-trial.js drives it. */
@@ -167,8 +167,8 @@ export const cases = ({ file, git, commit }) => ({
   esbuild: {
     how: '`--bundle --format=esm --splitting`',
     packages: ['esbuild', 'zod'],
-    files: { 'dist/index.html': ROOM_HTML, 'main.js': ROOM_SCRIPT },
-    run: [['esbuild', 'main.js', '--bundle', '--format=esm', '--splitting', '--outdir=dist']],
+    files: { 'dist/index.html': ROOM_HTML.replace('/main.ts', '/main.js'), 'main.ts': ROOM_SCRIPT },
+    run: [['esbuild', 'main.ts', '--bundle', '--format=esm', '--splitting', '--outdir=dist']],
     room: 'dist',
   },
   'Next.js': {

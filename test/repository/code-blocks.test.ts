@@ -1,7 +1,8 @@
 /**
  * Checks every code block of every Markdown file, by its language:
  *
- * - `ts` compiles as strictly as the project, and runs.
+ * - `ts` compiles as strictly as the project, and runs. In the core's chapters, a block without an import continues the
+ *   program before it. front-page.test.ts runs the first chapter's program, and rooms.test.ts the pages.
  * - `js`, `jsx` and the new side of a `diff` compile against the API's types, without `strict`. A `js` block runs if
  *   comments say what it prints. guides.slow.test.ts and front-page.test.ts run those that need several terminals.
  * - `sh` parses, and names only existing scripts. test/tools/cli/documents.test.ts checks its `hearsay` commands.
@@ -18,6 +19,7 @@ import ts from 'typescript';
 import { spawnFixture } from '../support/child.ts';
 import { compileErrors, folderInPackage } from '../support/compile.ts';
 import { readPages, type CodeBlock } from '../support/markdown.ts';
+import { opensAsBeta } from '../support/parts.ts';
 import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();
@@ -25,8 +27,25 @@ const pages = readPages();
 const blocks = pages
   .flatMap((page) => page.blocks)
   .filter(({ path, code }) => path !== 'README.md' || !code.includes('// →'));
-const blocksIn = (...languages: string[]): CodeBlock[] => blocks.filter(({ language }) => languages.includes(language));
+const chapterBlocks = pages
+  .filter((page) => page.path.startsWith('docs/manual/') && !opensAsBeta(page))
+  .flatMap((page) => page.blocks);
+const chapterParts = chapterBlocks.filter(({ language }) => language === 'ts');
+const chapterPrograms = programsOf(chapterParts);
+const blocksIn = (...languages: string[]): CodeBlock[] =>
+  blocks.filter((block) => languages.includes(block.language) && !chapterParts.includes(block));
 const locationOf = ({ path, line }: CodeBlock): string => `${path}:${line}`;
+
+/** Adds each block without an import above the last line of the program before it, as the chapters tell the reader. */
+function programsOf(parts: readonly CodeBlock[]): CodeBlock[] {
+  const programs: CodeBlock[] = [];
+  for (const part of parts) {
+    const before = programs.at(-1);
+    if (before?.path !== part.path || part.code.startsWith('import ')) programs.push(part);
+    else programs.splice(-1, 1, { ...before, code: before.code.replace(/.*\n$/, (last) => part.code + last) });
+  }
+  return programs;
+}
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-blocks-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -73,6 +92,12 @@ const JAVASCRIPT_OPTIONS = {
   noPropertyAccessFromIndexSignature: false,
   noUnusedLocals: false,
   noUnusedParameters: false,
+};
+/** A chapter has pages, sending methods with empty bodies, and `localStorage.lines`. */
+const CHAPTER_OPTIONS = {
+  lib: ['ES2023', 'ESNext.Disposable', 'DOM'],
+  noUnusedParameters: false,
+  noPropertyAccessFromIndexSignature: false,
 };
 /** Errors that only a cast would remove: reading untyped data, also in a schema, and the DOM's general `Element`. */
 const NEEDS_A_CAST = /type '(unknown|Element)'|is not assignable to type '[^']* \| Schema\) & AudienceOf<unknown>'/;
@@ -145,7 +170,8 @@ test('every block is closed, and has a language that this file checks', () => {
   const known = new Set(blocksIn('ts', 'js', 'jsx', 'diff', 'sh', 'json', 'html', 'text'));
   const isNotation = ({ path, language }: CodeBlock): boolean => language === '' && /^(docs\/)?protocol/i.test(path);
   expect(known.size).toBeGreaterThan(80);
-  expect(blocks.filter((block) => !known.has(block) && !isNotation(block)).map(locationOf)).toEqual([]);
+  const unknown = blocks.filter((block) => !known.has(block) && !chapterParts.includes(block) && !isNotation(block));
+  expect(unknown.map(locationOf)).toEqual([]);
   expect(pages.filter(({ prose }) => /^[ >]*(```|~~~)/m.test(prose)).map(({ path }) => path)).toEqual([]);
 });
 
@@ -165,6 +191,15 @@ describe('the compiler', () => {
     expect(errorsIn([program], { noUnusedParameters: false })).toEqual([]);
   });
 
+  test("the core's chapters are in TypeScript, and each program compiles under `strict` with nothing added", () => {
+    const wrong = { path: 'wrong', line: 0, language: 'ts', code: 'export const twice = (x) => 2 * x;\nnode.close();' };
+    expect(new Set(chapterBlocks.map(({ language }) => language))).toEqual(new Set(['sh', 'ts', 'html']));
+    expect(new Set(chapterPrograms.map(({ path }) => path)).size).toBe(7);
+    expect(errorsIn([...chapterPrograms, wrong], CHAPTER_OPTIONS)).toEqual(
+      ['wrong:1: TS7006', 'wrong:2: TS2'].map((start) => expect.stringMatching(`^${start}`)),
+    );
+  });
+
   test('JavaScript uses only exports, members and options that exist', () => {
     const code = "import { join } from 'hearsay';\ntrip.sent('hello');\ntrip.invite({ persons: 2 });\nnowhere();";
     const wrong = { path: 'wrong', line: 0, language: 'js', code };
@@ -176,7 +211,10 @@ describe('the compiler', () => {
 });
 
 describe('the programs', () => {
-  const programs = blocksIn('ts', 'js').filter(({ language, code }) => language === 'ts' || code.includes('; // → '));
+  const programs = [
+    ...chapterPrograms.filter(({ code }) => !/process\.stdin|tabNode\(/.test(code)),
+    ...blocksIn('ts', 'js').filter(({ language, code }) => language === 'ts' || code.includes('; // → ')),
+  ];
 
   test.each(programs)('the program at $path:$line prints what its comments say', async (block) => {
     const { language, code } = block;
@@ -186,7 +224,8 @@ describe('the programs', () => {
     expect(await printed(code, name)).toBe(output);
     // Readers start a whole program more than once, and it finds what it saved.
     const hasSaved = readdirSync(join(directory, name)).length > 0;
-    if (language === 'js' && hasSaved) expect(await printed(code, name)).toBe(output);
+    const isWhole = language === 'js' || chapterPrograms.includes(block);
+    if (isWhole && hasSaved) expect(await printed(code, name)).toBe(output);
   });
 });
 

@@ -53,9 +53,9 @@ describe('the programs in the README', () => {
   });
 });
 
-test("the manual's first program talks between two terminals, and a friend who returns gets only what he missed", async () => {
-  const [, program = ''] = /^```js\n(.*?)^```$/ms.exec(read('docs/manual/1-getting-started.md')) ?? [];
-  writeFileSync(builtFile('chat.js'), program);
+test("the manual's first program talks between terminals, brings a friend only what he missed, and adds a third", async () => {
+  const [, program = ''] = /^```ts\n(.*?)^```$/ms.exec(read('docs/manual/1-getting-started.md')) ?? [];
+  writeFileSync(builtFile('chat.js'), transformSync(program, { loader: 'ts' }).code);
   const start = (...args: readonly string[]): Running => spawnModule('chat.js', args, terminals);
   const reads = (one: Running, text: string): Promise<string> => one.line((line) => line === `friend: ${text}`);
   const end = async (one: Running): Promise<void> => {
@@ -64,7 +64,11 @@ test("the manual's first program talks between two terminals, and a friend who r
   };
 
   const ann = start('ann');
-  const bob = start('bob', (await ann.line()).replace('Invite: ', ''));
+  const invite = (): Promise<string> => {
+    ann.write('/invite');
+    return ann.line((line) => line.startsWith('hearsay:invite?'));
+  };
+  const bob = start('bob', await invite());
   bob.write('Are you there?');
   await reads(ann, 'Are you there?');
   ann.write('Yes');
@@ -74,8 +78,17 @@ test("the manual's first program talks between two terminals, and a friend who r
   ann.write('And now?');
   const bobAgain = start('bob');
   await reads(bobAgain, 'And now?');
-  await Promise.all([end(ann), end(bobAgain)]);
-  expect(bobAgain.output.filter((line) => line.startsWith('friend: '))).toEqual(['friend: And now?']);
+
+  const cat = start('cat', await invite());
+  cat.write('Me too');
+  await reads(ann, 'Me too');
+  ann.write('Welcome');
+  await Promise.all([reads(bobAgain, 'Welcome'), reads(cat, 'Welcome')]);
+  ann.write('/explain');
+  await ann.line((line) => /\bcat\b/.test(line));
+  await Promise.all([ann, bobAgain, cat].map(end));
+  const heard = [bobAgain, cat].map(({ output }) => output.filter((line) => line.startsWith('friend: ')));
+  expect(heard).toEqual([['friend: And now?', 'friend: Welcome'], ['friend: Welcome']]);
 });
 
 test('the README and llms.txt open with the description in package.json', () => {

@@ -132,22 +132,43 @@ describe('links', () => {
     expect(brokenLinks(parsePage('code', naming.map((target) => `[](${target})`).join('\n')))).toEqual([]);
   });
 
-  test.each(['docs/README.md', 'llms.txt'])(
-    "%s lists the core's chapters in their order, and then the others",
-    (path) => {
-      const chapters = pages.filter((page) => page.path.startsWith('docs/manual/'));
-      // The chapter on pages has no number yet, and follows the third.
-      const placeOf = (chapter: string): string => chapter.replace('4-pages', '3z');
-      const pathsOf = (isBeta: boolean): string[] =>
-        chapters
-          .flatMap((page) => (opensAsBeta(page) === isBeta ? page.path : []))
-          .sort((one, other) => (placeOf(one) < placeOf(other) ? -1 : 1));
+  describe('the chapters', () => {
+    const chapters = pages
+      .filter(({ path }) => path.startsWith('docs/manual/'))
+      .sort((one, other) => (one.path < other.path ? -1 : 1));
+    const pathsOf = (isBeta: boolean): string[] =>
+      chapters.flatMap((page) => (opensAsBeta(page) === isBeta ? page.path : []));
+
+    test('are numbered without a gap, in their names and their titles, with the core first', () => {
+      const numbers = chapters.map(({ path, headings }) =>
+        [posix.basename(path), headings[0]!.title].map((text) => Number(/^\d*/.exec(text)![0])),
+      );
+      expect(numbers).toEqual(chapters.map((_, at) => [at, at]));
+      expect([...pathsOf(false), ...pathsOf(true)]).toEqual(chapters.map(({ path }) => path));
+    });
+
+    test('each end with a link to the next one', () => {
+      const next = chapters.map(({ prose }) => /\nNext: \[(\d+)\. .*\]\((.*)\)\.\n$/.exec(prose)?.slice(1));
+      const later = chapters.slice(1).map(({ path }, at) => [`${at + 1}`, posix.basename(path)]);
+      expect(next).toEqual([...later, undefined]);
+    });
+
+    test('need no term of agents up to the one on pages', () => {
+      const terms = chapters.slice(0, 5).flatMap(({ prose, blocks }) => {
+        const text = [prose.replace(/\]\([^)]*\)/g, ''), ...blocks.map(({ code }) => code)].join('\n');
+        return text.match(/`?\b(define|on)?(mark|poke|wire|bowl|agent)s?\b`?/gi) ?? [];
+      });
+      // An operator's message has a field of that name.
+      expect(terms).toEqual(['`mark`']);
+    });
+
+    test.each(['docs/README.md', 'llms.txt'])("stand in %s in their order, the core's first", (path) => {
       const linked = links.filter(({ from }) => from === path).map(({ to }) => to);
       const [, later = ''] = linked.join().split(pathsOf(false).join());
       expect(pathsOf(true)).not.toEqual([]);
       expect(later.split(',')).toEqual(expect.arrayContaining(pathsOf(true)));
-    },
-  );
+    });
+  });
 
   test('published documents link only to published files', () => {
     const { files } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { files: readonly string[] };

@@ -1,6 +1,7 @@
 /** The two pages of the manual and `npm run example -- room`, each in several profiles with a real relay. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from '@jest/globals';
+import { transformSync } from 'esbuild';
 import { findChromium, openBrowser, type Tab } from '../../browser/chromium.ts';
 import { ROOT, serveFiles, withFonts } from '../../browser/shared-page.ts';
 import { bundle } from '../../browser/web-server.ts';
@@ -32,8 +33,9 @@ afterAll(async () => {
 
 async function serveFromManual(at: number): Promise<string> {
   const relay = await startRelay();
-  const script = await bundle(codeOf('js', at).replace(':7700', `:${relay.port}`));
-  const site = await serveFiles(new Map(Object.entries({ '/': codeOf('html', at), '/main.js': script })));
+  const { code } = transformSync(codeOf('ts', at).replace(':7700', `:${relay.port}`), { loader: 'ts' });
+  const files = { '/': codeOf('html', at).replace('/main.ts', '/main.js'), '/main.js': await bundle(code) };
+  const site = await serveFiles(new Map(Object.entries(files)));
   ends.push(site.close);
   return site.url;
 }
@@ -49,7 +51,7 @@ const say = (tab: Tab, text: string): Promise<void> =>
   }, text);
 
 test('the room of the manual has at most 15 lines, with its form', () => {
-  expect((codeOf('html', 0) + codeOf('js', 0)).split('\n').filter(Boolean).length).toBeLessThanOrEqual(15);
+  expect((codeOf('html', 0) + codeOf('ts', 0)).split('\n').filter(Boolean).length).toBeLessThanOrEqual(15);
 });
 
 (browser === undefined ? describe.skip : describe)('in several profiles', () => {
