@@ -104,3 +104,12 @@ export function leavesTrace({ ledger, message }: Duty, way: Way, lost: Phone): b
   const sender = way[way.indexOf(lost.person) - 1];
   return sender !== undefined && ledger.phonesOf(sender).some((phone) => !phone.isLost && hasUploaded(phone));
 }
+
+/** Whether a device has had the message before this tick, and its log is so small that it may have dropped it. */
+export function mayHaveLeftLog({ ledger, message }: Duty, phone: Phone, before: number): boolean {
+  const { MAX_RUMORS = Infinity, maxPayloadWindowBytes } = ledger.settings;
+  const hadAt = message.holders.get(phone) ?? Infinity;
+  const later = ledger.messages.filter(({ holders }) => (holders.get(phone) ?? 0) > hadAt);
+  // A log also has answers and repeated calls, which the model does not count.
+  return hadAt < before && (maxPayloadWindowBytes !== undefined || later.length >= MAX_RUMORS / 2);
+}

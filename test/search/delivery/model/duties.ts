@@ -46,15 +46,16 @@ export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
     if (
       !hadAt ||
       kind === 'item' ||
-      claim.source === 'answer' ||
-      ![sender, reader].every((phone) => wasDurable(phone, claim.since.tick)) ||
       lacksAnswer(ledger, sender, reader, claim.since) ||
       !sender.policies(claim.since.tick).every(({ friends }) => friends.includes(reader))
     )
       return [];
-    const ways = claim.ways.filter((way) => way.at(-2) === sender.person);
+    // An answer of `onWatch` can take a request of the reader's, so only the line's own ways count.
+    const due =
+      claim.source === 'answer' ? { ways: promisedWays(ledger, claim.message, reader), source: undefined } : {};
+    const ways = (due.ways ?? claim.ways).filter((way) => way.at(-2) === sender.person);
     return ways.length > 0 && sender.syncs.some((at) => at > Math.max(hadAt, ledger.relayChangedAt))
-      ? { ...claim, ways, sender }
+      ? { ...claim, ...due, ways, sender }
       : [];
   });
   const results = judge(ledger, reader, cleared).toReversed();
@@ -69,7 +70,9 @@ export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
 function lacksAnswer({ beganAt, choices }: Ledger, sender: Phone, reader: Phone, { tick }: Message): boolean {
   const answers = sender.reports.filter((one) => one.name === 'pal-added' && one.peer === reader);
   // A relay that fails can take a guest's request, and not its answer.
-  const isGuest = choices.some(({ by, whom, tick: at }) => by === reader && whom === sender.person && at > beganAt);
+  const isGuest = choices.some(
+    ({ by, whom, list, tick: at }) => by === reader && whom === sender.person && list === 'friends' && at > beganAt,
+  );
   return reader.bornAt > beganAt ? answers.every((one) => one.tick > tick) : isGuest && answers.length === 0;
 }
 
@@ -170,7 +173,7 @@ function unaccounted({ settings }: Ledger, author: Phone, messages: readonly Mes
       // Without a log, a line that a close overtakes leaves no other trace.
       (name === 'stranded' && code === 'closed' && !wasDurable(author, tick)) ||
       // The manual's agent saves a line's text itself, so its disk does not show whether the log has that line.
-      (name === 'stranded' && isOffering);
+      (name === 'stranded' && isOffering && (code === 'closed' || code === 'closed-unheard'));
     if (author.crashes.some(isNear) || author.reports.some(coversAll)) return true;
     const report = author.reports.find((one) => counts(one) && isNear(one) && (spent.get(one) ?? 0) < one.count);
     if (report) spent.set(report, (spent.get(report) ?? 0) + 1);

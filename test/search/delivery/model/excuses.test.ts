@@ -332,3 +332,29 @@ test.each([
   bob.sees(ledger.tick(), { ...bob.policy, blocked: isBlocked ? [cat] : [] });
   expect(lacks(cat, line)).toBe(excuse);
 });
+
+test.each<[string, History['settings'], Partial<Phone['policy']>]>([
+  ['awaits-answer', {}, { tell: 'mutuals', mutuals: [] }],
+  ['awaits-consent', { onWatchOfAnn: 'refuses' }, {}],
+  ['waits-by-config', {}, { hops: 0 }],
+])('%s covers only the lines that wait, and no other work', (name, settings, change) => {
+  const { ledger, ann, bob, write, show, lapse } = sceneOf({ core: true, ...settings });
+  ann.sees(ledger.tick(), { ...ann.policy, mutuals: [bob] });
+  write(ann, 'line');
+  write(ann, 'line', { isLocal: true });
+  ann.sees(ledger.tick(), { ...ann.policy, ...change });
+  const statuses = [{ unconfirmed: 1 }, { unconfirmed: 2 }, { unconfirmed: 1, isSyncing: true }];
+  const verdicts = statuses.map((status) => {
+    show(ann, { status });
+    return lapse('closes', ann);
+  });
+  expect(verdicts).toEqual([name, undefined, undefined]);
+});
+
+test('a take-back excuses no line that the log still has', () => {
+  const { ledger, ann, bob, write, tell, lacks } = sceneOf({ MAX_RUMORS: 4 });
+  const [old, , recent] = [write(ann, 'line'), write(ann, 'line'), write(ann, 'line')];
+  ann.changedClosedAt = ledger.tick();
+  tell(ann, 'stranded', { peer: bob, code: 'unacknowledged', count: 3 });
+  expect([lacks(bob, recent), lacks(bob, old)]).toEqual([undefined, 'taken-back-unlogged']);
+});

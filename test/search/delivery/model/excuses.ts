@@ -13,6 +13,7 @@ import {
   lastMeeting,
   lastUnlabelling,
   mayCarry,
+  mayHaveLeftLog,
   wasCheated,
 } from './circumstances.ts';
 import { CORE_EXCUSES } from './core-excuses.ts';
@@ -200,12 +201,13 @@ const ROWS = {
     applies: (duty, { gaps }) =>
       unspent(
         duty,
-        gaps.flatMap(({ from, to }) =>
-          reportsAbout(duty, from, ['stranded'], to).filter(
-            ({ code, tick }) =>
-              code === 'unacknowledged' && from.changedClosedAt > duty.message.tick && tick > from.changedClosedAt,
+        gaps
+          .filter(({ from }) => mayHaveLeftLog(duty, from, from.changedClosedAt))
+          .flatMap(({ from, to }) =>
+            reportsAbout(duty, from, ['stranded'], to).filter(
+              ({ code, tick }) => code === 'unacknowledged' && tick > from.changedClosedAt,
+            ),
           ),
-        ),
       ),
   },
   'new-device': {

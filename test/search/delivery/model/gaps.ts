@@ -15,7 +15,7 @@ export interface Duty {
    * The reader's own disk has had the line, its author's `onWatch` offers it, or the order of the author's calls
    * promises it. No change of trust excuses its loss then.
    */
-  readonly source?: 'disk' | 'answer' | 'order';
+  readonly source?: 'disk' | 'answer' | 'order' | undefined;
   /** The messages that this reader lacks, by the report whose count they have used. */
   readonly counted: Map<Report, ReadonlySet<Message>>;
 }

@@ -2,11 +2,12 @@
 import { DAY, ITEM_LIFE_MS } from '../history.ts';
 import { isAgent, setupOf } from '../tables/core.ts';
 import { MIN_APART_BYTES } from './circumstances.ts';
-import { offers, refuses, wasDurable } from './core-reach.ts';
+import { offers, wasDurable } from './core-reach.ts';
 import { mayApply, type Classified } from './excuse-classes.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
 import type { Phone, Policy, Report } from './phone.ts';
 import { isOneOf, wasSwept, type Cause } from './reports.ts';
+import { awaitsAnswer, awaitsConsent, waitsByConfig, waitsFor } from './waiting-lines.ts';
 
 interface Lapse extends Violation {
   readonly phone: Phone;
@@ -59,12 +60,6 @@ function haveTakenTurns(phone: Phone, friend: Phone, before: number): boolean {
   return phone.syncs.some((at) => at > answeredAt && at < before);
 }
 
-/** A relay that has lost or refused a body gets it only while the writer's log has it. */
-const mayLackBody = ({ settings, relayChangedAt }: Ledger, { kind, tick, by }: Message): boolean =>
-  (settings.maxPayloadWindowBytes ?? settings.MAX_RUMORS) !== undefined &&
-  kind === 'line' &&
-  (tick < relayChangedAt || by.reported(['keeper-refused'], tick) > 0);
-
 const isToldOfBody = (reader: Phone, { tick }: Message): boolean =>
   reader.screen.status.heldUp !== undefined || reader.reported(['missed'], tick) > 0;
 
@@ -74,7 +69,9 @@ function mayHoldUp(ledger: Ledger, message: Message, sender: Phone, reader: Phon
   if (!holders.has(sender) || (kind !== 'item' && bytes < MIN_APART_BYTES)) return false;
   // By then, the reader's seen-set has forgotten the message, too.
   if (by !== sender && ledger.port.nowMs() - atMs > BODY_LIFE_MS) return true;
-  return !holders.has(reader) && ((by !== sender && tick < ledger.relayChangedAt) || mayLackBody(ledger, message));
+  return (
+    !holders.has(reader) && by !== sender && (tick < ledger.relayChangedAt || by.reported(['keeper-refused'], tick) > 0)
+  );
 }
 
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
@@ -239,18 +236,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     manual: 'Delivery then takes hours or days, and the author must visit again.',
     promises: ['closing'],
     applies: ({ settings }, { message, sender }) => settings.pass !== undefined && message?.by === sender,
-  },
-  'body-lost': {
-    class: 'fault',
-    isOfOutbox: true,
-    isTold: true,
-    manual: 'A large message that the relay has lost holds up later ones.',
-    promises: ['closing'],
-    applies: (ledger, { phone, message }) =>
-      message !== undefined &&
-      (message.bytes ?? 0) >= MIN_APART_BYTES &&
-      mayLackBody(ledger, message) &&
-      isToldOfBody(phone, message),
   },
   'behind-lost-body': {
     class: 'fault',
@@ -429,17 +414,8 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     isTold: true,
     manual: 'Nothing is sent until `tell` admits the pal',
     promises: ['confirmed', 'closes', 'says-why'],
-    applies({ messages, settings }, { phone, promise }) {
-      if (promise !== 'confirmed' && !settings.core) return false;
-      const hasAnswered = (friend: Phone): boolean =>
-        phone.policy.mutuals?.includes(friend) ??
-        phone.reports.some(({ name, peer }) => name === 'pal-added' && peer?.person === friend.person);
-      const lines = messages.filter(({ kind, by, holders }) => kind === 'line' && by === phone && holders.size === 1);
-      return (
-        phone.screen.status.unconfirmed <= lines.length &&
-        phone.policy.friends.some((one) => one.person !== phone.person && !hasAnswered(one))
-      );
-    },
+    applies: (ledger, lapse) =>
+      (lapse.promise === 'confirmed' || ledger.settings.core === true) && waitsFor(ledger, lapse, awaitsAnswer),
   },
   'awaits-consent': {
     class: 'choice',
@@ -447,8 +423,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     isTold: true,
     manual: 'A friend whom it refuses gets nothing, and it is asked again every 15 s.',
     promises: ['closes', 'says-why'],
-    applies: (ledger, { phone }) =>
-      phone.screen.status.unconfirmed > 0 && phone.policy.friends.some((one) => refuses(ledger, phone, one)),
+    applies: (ledger, lapse) => waitsFor(ledger, lapse, awaitsConsent),
   },
   'waits-by-config': {
     class: 'choice',
@@ -456,9 +431,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     isTold: true,
     manual: '`status.unconfirmed` counts it while nobody else has a copy.',
     promises: ['closes', 'says-why', 'confirmed'],
-    // Nothing leaves at `hops: 0`, and an open app's line waits for a newcomer.
-    applies: ({ settings }, { phone: { screen, policy } }) =>
-      settings.core === true && screen.status.unconfirmed > 0 && (policy.hops === 0 || policy.tell === 'anybody'),
+    applies: (ledger, lapse) => ledger.settings.core === true && waitsFor(ledger, lapse, waitsByConfig),
   },
   'mailbox-full-of-replies': {
     class: 'limit',

@@ -31,6 +31,8 @@ export interface Screen {
     readonly unconfirmed: number;
     readonly unanswered?: number;
     readonly needsMeeting?: boolean;
+    readonly isSyncing?: boolean;
+    readonly isKeeperAway?: boolean;
     readonly isKeeperFull?: boolean;
   };
 }

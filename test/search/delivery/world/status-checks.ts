@@ -9,6 +9,8 @@ import type { Device } from './device.ts';
 import { PROBES } from './probes.ts';
 
 export const PATIENCE_MS = 20 * SECOND;
+/** A round of the outbox takes less, also on the slowest disk. */
+const ROUND_MS = 2 * SECOND;
 
 /** The user waits until the status allows closing the tab. */
 export async function awaitClosing(device: Device, step: Step): Promise<void> {
@@ -19,6 +21,9 @@ export async function awaitClosing(device: Device, step: Step): Promise<void> {
   const patienceMs = handler === 'slow' || writeMs > 100 ? 3 * PATIENCE_MS : PATIENCE_MS;
   if (await world.until(() => !device.isOpen || device.mayClose, patienceMs)) return;
   if (!world.hasOutboxes || !uplink.isGood || step.fullDisk || step.clockDays) return;
+  // Every 15 s, a round asks `onWatch` about a refused friend.
+  if (await world.until(() => !device.isOpen || !device.app.status.isSyncing, ROUND_MS))
+    if (!device.isOpen || device.mayClose) return;
   device.look();
   const { status } = device.app;
   const says = `${device.name} says ${JSON.stringify({ ...status, online: undefined })}`;
