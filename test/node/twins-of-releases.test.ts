@@ -8,6 +8,7 @@ import { quietly } from '../../src/node/problems/problems-option.ts';
 import { next } from '../support/nodes.ts';
 import {
   EIGHTH,
+  ELEVENTH,
   FIFTH,
   FIRST,
   FOURTH,
@@ -23,7 +24,7 @@ import {
 const home = mkdtempSync(join(tmpdir(), 'hearsay-twins-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-test.each([FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH])(
+test.each([FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH])(
   'twins that run %s are reported at their friend, and go on linking',
   async (commit) => {
     const earlier = await versionOf(commit);

@@ -5,7 +5,7 @@ import * as today from '../../../src/index.ts';
 import { closedLater, relayOptions } from '../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../../store/keeper/embedded.ts';
 import { befriend, next } from '../../support/nodes.ts';
-import { EIGHTH, NINTH, SEVENTH, SIXTH, TENTH, versionOf } from '../../support/version.ts';
+import { EIGHTH, ELEVENTH, NINTH, SEVENTH, SIXTH, TENTH, versionOf } from '../../support/version.ts';
 import { Offer, schemas } from './lenders.ts';
 
 async function start(hearsay: typeof today, given: object = schemas, options: Partial<today.NodeOptions> = {}) {
@@ -33,6 +33,7 @@ test.each<[string, string, object]>([
   ['0.8', EIGHTH, schemas],
   ['0.9', NINTH, schemas],
   ['0.10', TENTH, schemas],
+  ['0.11', ELEVENTH, schemas],
 ])('release %s forwards items, edits, replies in both directions, and withdrawals', async (_, commit, marks) => {
   const [ann, cat] = [await start(today), await start(today)];
   const bob = await start(await versionOf(commit), marks);

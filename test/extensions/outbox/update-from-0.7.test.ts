@@ -4,7 +4,7 @@ import * as today from '../../../src/index.ts';
 import { closedLater, relayOptions } from '../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../../store/keeper/embedded.ts';
 import { next } from '../../support/nodes.ts';
-import { EIGHTH, NINTH, SEVENTH, TENTH, versionOf } from '../../support/version.ts';
+import { EIGHTH, ELEVENTH, NINTH, SEVENTH, TENTH, versionOf } from '../../support/version.ts';
 import { registerForPush } from './ringing.ts';
 
 class Phone {
@@ -70,6 +70,7 @@ test.each([
   ['0.8', EIGHTH],
   ['0.9', NINTH],
   ['0.10', TENTH],
+  ['0.11', ELEVENTH],
 ])('friends of %s lose no line while they update in turn, and then get their first link', async (_, commit) => {
   const { ann, bob } = await friends(commit);
   await ann.says('a', 'b');
