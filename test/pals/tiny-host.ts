@@ -10,7 +10,7 @@ import { nodeLimits, type NodeLimits } from '../../src/base/limits.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
-import { PalsHandle } from '../../src/pals/pals-handle.ts';
+import { PalsApi } from '../../src/pals/pals-api.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { identityFromSeed, type Identity } from '../../src/transport/identity.ts';
 import { incarnationOf, NOW } from './friends.ts';
@@ -87,7 +87,7 @@ export class TinyNode {
   readonly identity: Identity;
   readonly saved = new Map<string, unknown>();
   readonly reports: string[] = [];
-  readonly pals: PalsHandle;
+  readonly pals: PalsApi;
   readonly settledWith: PeerId[] = [];
   readonly agent: PalsAgent;
   addresses: readonly string[] = ['ws://192.0.2.1:7700'];
@@ -123,7 +123,7 @@ export class TinyNode {
         return Promise.resolve();
       },
     };
-    this.pals = new PalsHandle(app, new Invites(app, port, bounds));
+    this.pals = new PalsApi(app, new Invites(app, port, bounds));
   }
 
   linkChanged(type: 'up' | 'down', peer: PeerId): void {

@@ -7,11 +7,11 @@ import type { PeerId } from '../../base/ids.ts';
 import { MAX_FRIEND_DEVICES } from '../../base/limits.ts';
 import type { SentGesture } from '../../pals/core/friend-messages.ts';
 import { readGesture } from '../../pals/messages.ts';
-import { PalsHandle } from '../../pals/pals-handle.ts';
+import { PalsApi } from '../../pals/pals-api.ts';
 import { GESTURE_OF, HAS_GESTURES, type DeviceMap } from './device-map.ts';
 
 export interface GestureSyncPort {
-  readonly pals: PalsHandle;
+  readonly pals: PalsApi;
   /** Whether this is the user's first device, which has inherited no friends. */
   readonly isFirst: boolean;
   ownDevices(): readonly PeerId[];
@@ -34,7 +34,7 @@ export class GestureSync {
   constructor(port: GestureSyncPort, map: DeviceMap) {
     this.#port = port;
     this.#map = map;
-    this.#changes = PalsHandle.changed$(port.pals).subscribe({ next: () => this.reviewSoon(), error: () => undefined });
+    this.#changes = PalsApi.changed$(port.pals).subscribe({ next: () => this.reviewSoon(), error: () => undefined });
   }
 
   /** The friends of whom it is unknown whether they have added the user, since the map is from 0.7 or earlier. */
@@ -65,7 +65,7 @@ export class GestureSync {
   /** Whether this is a later device of the user, and the peer is no friend, and has never answered it. */
   isUnaware(pal: PeerId): boolean {
     if (this.#port.isFirst) return false;
-    const { lists, theirs } = PalsHandle.recordOf(this.#port.pals, pal);
+    const { lists, theirs } = PalsApi.recordOf(this.#port.pals, pal);
     return lists === null && theirs === null;
   }
 
@@ -132,7 +132,7 @@ export class GestureSync {
 
   /** A friend who has lost its data has dropped everybody. */
   #received(pal: PeerId): SentGesture | undefined {
-    const { theirs, incarnation } = PalsHandle.recordOf(this.#port.pals, pal);
+    const { theirs, incarnation } = PalsApi.recordOf(this.#port.pals, pal);
     if (incarnation === null) return undefined;
     if (theirs !== null) return { ...theirs, incarnation };
     const shared = this.#shared(pal);

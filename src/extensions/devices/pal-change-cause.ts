@@ -6,24 +6,24 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { PalsHandle } from '../../pals/pals-handle.ts';
+import type { PalsApi } from '../../pals/pals-api.ts';
 
 /** For a new device of a friend: the device whose labels it got. `lost` for a device that the friend removed. */
 export type FriendChangeCause = PeerId | 'lost';
 
 /** The most causes that wait to be read (our choice). A node without other devices reads none. */
 const MAX_CAUSES = 256;
-const CAUSES = new WeakMap<PalsHandle, Map<PeerId, FriendChangeCause>>();
+const CAUSES = new WeakMap<PalsApi, Map<PeerId, FriendChangeCause>>();
 
 /** Records why a friend's device is added or dropped. Call it before the change. */
-export function noteCause(pals: PalsHandle, device: PeerId, cause: FriendChangeCause): void {
+export function noteCause(pals: PalsApi, device: PeerId, cause: FriendChangeCause): void {
   const causes = CAUSES.get(pals) ?? new Map<PeerId, FriendChangeCause>();
   CAUSES.set(pals, causes.set(device, cause));
   keepNewest(causes, MAX_CAUSES);
 }
 
 /** Returns and forgets the cause of an automatic change. `undefined` if the user made it. */
-export function takeCause(pals: PalsHandle, device: PeerId): FriendChangeCause | undefined {
+export function takeCause(pals: PalsApi, device: PeerId): FriendChangeCause | undefined {
   const cause = CAUSES.get(pals)?.get(device);
   CAUSES.get(pals)?.delete(device);
   return cause;

@@ -5,7 +5,7 @@
 import type { AgentEvent } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { PalsHandle } from '../../pals/pals-handle.ts';
+import { PalsApi } from '../../pals/pals-api.ts';
 import type { KnownDevices } from './signed-device-lists.ts';
 
 /** The number of the latest gesture of each mutual friend. */
@@ -17,9 +17,9 @@ export const DEVICE_REMOVED: AgentEvent = {
 };
 
 /** For each removed device that was a friend here. */
-export function removalNotices(pals: PalsHandle, lists: Iterable<KnownDevices>): ReadonlyMap<PeerId, Uint8Array> {
+export function removalNotices(pals: PalsApi, lists: Iterable<KnownDevices>): ReadonlyMap<PeerId, Uint8Array> {
   const isDue = (device: PeerId): boolean =>
-    PalsHandle.recordOf(pals, device).mine?.kind === 'bye' && !pals.blocked().includes(device);
+    PalsApi.recordOf(pals, device).mine?.kind === 'bye' && !pals.blocked().includes(device);
   return new Map(
     [...lists].flatMap(({ removed, statements }) =>
       removed.filter(isDue).map((device) => [device, encodePayload(statements, Infinity)] as const),
@@ -27,7 +27,7 @@ export function removalNotices(pals: PalsHandle, lists: Iterable<KnownDevices>):
   );
 }
 
-export function gesturesOf(pals: PalsHandle, ownDevices: readonly PeerId[]): Gestures {
+export function gesturesOf(pals: PalsApi, ownDevices: readonly PeerId[]): Gestures {
   const friends = pals.mutuals().filter((peer) => !ownDevices.includes(peer));
-  return Object.fromEntries(friends.map((peer) => [peer, PalsHandle.recordOf(pals, peer).theirs?.seq]));
+  return Object.fromEntries(friends.map((peer) => [peer, PalsApi.recordOf(pals, peer).theirs?.seq]));
 }

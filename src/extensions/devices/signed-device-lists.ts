@@ -14,7 +14,7 @@ import { decodeV2Statement } from '../groups/membership/v2/statement-wire.ts';
 import { isPeerId, readHex, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { PalsHandle } from '../../pals/pals-handle.ts';
+import { PalsApi } from '../../pals/pals-api.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
 import { noteCause } from './pal-change-cause.ts';
 import type { GroupsRequest } from './friend-device-admission.ts';
@@ -96,7 +96,7 @@ export function isFull(group: GroupCredentials, statements: readonly Uint8Array[
  * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
  */
 export async function receiveDeviceList(
-  pals: PalsHandle,
+  pals: PalsApi,
   peer: PeerId,
   data: unknown,
   saved: ReadonlyMap<string, unknown>,
@@ -151,9 +151,9 @@ export async function receiveDeviceList(
  * `part` drops all devices of a friend, and `meet` or an invite adds one. The others wait for a current list, since the
  * friend may have removed one meanwhile.
  */
-function droppedBeforeRenewal(pals: PalsHandle, inside: readonly PeerId[]): readonly PeerId[] {
+function droppedBeforeRenewal(pals: PalsApi, inside: readonly PeerId[]): readonly PeerId[] {
   const gestures = inside.flatMap((device) => {
-    const { mine } = PalsHandle.recordOf(pals, device);
+    const { mine } = PalsApi.recordOf(pals, device);
     return mine === null ? [] : { device, ...mine };
   });
   const renewedAt = Math.min(...gestures.filter(({ kind }) => kind === 'hey').map(({ seq }) => seq));
@@ -162,7 +162,7 @@ function droppedBeforeRenewal(pals: PalsHandle, inside: readonly PeerId[]): read
 
 /** Only the block list reaches the user's other devices, and a block must not end with the device that it names. */
 async function extendBlock(
-  pals: PalsHandle,
+  pals: PalsApi,
   peer: PeerId,
   lost: readonly PeerId[],
   inside: readonly PeerId[],
@@ -174,12 +174,12 @@ async function extendBlock(
 }
 
 /** A dropped friend's new device may have a backup from before the drop, and would go on telling this node. */
-export async function declineIfDropped(pals: PalsHandle, peer: PeerId, data: unknown): Promise<void> {
+export async function declineIfDropped(pals: PalsApi, peer: PeerId, data: unknown): Promise<void> {
   const shown = shape.safeParse(data).data;
-  const isDropped = (device: PeerId): boolean => PalsHandle.recordOf(pals, device).mine?.kind === 'bye';
-  if (PalsHandle.recordOf(pals, peer).mine !== null || !shown?.statements.map(authorOf).some(isDropped)) return;
+  const isDropped = (device: PeerId): boolean => PalsApi.recordOf(pals, device).mine?.kind === 'bye';
+  if (PalsApi.recordOf(pals, peer).mine !== null || !shown?.statements.map(authorOf).some(isDropped)) return;
   const known = devicesIn(peer, shown, undefined)?.known;
-  if (known !== undefined && [...known.inside, ...known.removed].some(isDropped)) await PalsHandle.decline(pals, peer);
+  if (known !== undefined && [...known.inside, ...known.removed].some(isDropped)) await PalsApi.decline(pals, peer);
 }
 
 /** Whether a list is well-formed, and has a statement that is not saved. */
@@ -196,7 +196,7 @@ function keyOf({ name }: SignedDeviceList): string {
 
 /** Replaces a friend's lost devices by the added ones. Each is met at most once, so a drop meanwhile holds. */
 export async function changeDevices(
-  pals: PalsHandle,
+  pals: PalsApi,
   friend: PeerId,
   lost: readonly PeerId[],
   added: readonly PeerId[],
@@ -215,7 +215,7 @@ export async function changeDevices(
   await meetNew().catch(() => undefined);
   for (const device of lost.filter((one) => targets.has(one))) {
     noteCause(pals, device, 'lost');
-    await PalsHandle.drop(pals, device);
+    await PalsApi.drop(pals, device);
   }
   await meetNew();
 }

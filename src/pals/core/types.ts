@@ -30,7 +30,7 @@ export type PalsInput =
   | { readonly type: 'LinkDown'; readonly peer: PeerId }
   | { readonly type: 'TimerFired'; readonly peer: PeerId };
 
-/** A change of the friend graph. */
+/** A change of the friend graph. @category Basics */
 export interface PalsEvent {
   /** `meet` and `part`: this node added or dropped the peer. `near` and `away`: the peer added or dropped this node. */
   readonly type: 'meet' | 'part' | 'near' | 'away';

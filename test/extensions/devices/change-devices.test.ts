@@ -1,6 +1,7 @@
 /** The pals of a node whose friend replaces a device. */
 import { expect, test } from '@jest/globals';
 import { changeDevices } from '../../../src/extensions/devices/signed-device-lists.ts';
+import type { PalsApi } from '../../../src/pals/pals-api.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import { TestNetwork } from '../../support/nodes.ts';
 
@@ -14,6 +15,6 @@ test('a new device that the user drops during the change stays dropped', async (
     await meet(device, lists);
     await pals.part(device);
   };
-  await changeDevices(pals, lost, [lost], [added]);
+  await changeDevices(pals as PalsApi, lost, [lost], [added]);
   expect(pals.targets()).toEqual([]);
 });

@@ -5,7 +5,7 @@
 import * as z from 'zod/mini';
 import type { AgentEvent } from '../../../base/agent.ts';
 import { isPeerId, type PeerId } from '../../../base/ids.ts';
-import type { PalsHandle } from '../../../pals/pals-handle.ts';
+import type { PalsApi } from '../../../pals/pals-api.ts';
 import { ORIGIN, UNRESTORED, type BackupOrigin } from '../device-linking-agent.ts';
 import type { DeviceGroupReconciler } from '../device-group-reconciler.ts';
 import { endedKey, PAL } from '../device-map.ts';
@@ -13,7 +13,7 @@ import type { SettingChange, TrustSettingsSync } from '../trust-settings-sync.ts
 
 export interface LaterTrustPort {
   readonly our: PeerId;
-  readonly pals: PalsHandle;
+  readonly pals: PalsApi;
   readonly settings: TrustSettingsSync;
   devices(): DeviceGroupReconciler | undefined;
   /** The present devices of the friend who has, or has removed, this one. */
