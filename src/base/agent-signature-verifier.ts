@@ -10,6 +10,7 @@ import { isBytes } from './util/is-bytes.ts';
 /**
  * Whether `agent` on the node `peer` signed the message with `bowl.sign(message)`. Never throws, even for malformed
  * arguments.
+ * @category Advanced
  * @example verifyAgent(author, 'notes', bytes, signature)
  */
 export function verifyAgent(peer: PeerId, agent: string, message: Uint8Array, signature: Uint8Array): boolean {

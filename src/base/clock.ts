@@ -1,7 +1,7 @@
 /** The clock abstraction: a node's only source of time and timers. Tests and the simulator inject their own. */
 import { onWake } from '#platform';
 
-/** Wall time and timers. */
+/** Wall time and timers. @category Advanced */
 export interface Clock {
   /** Wall clock, ms since 1970. */
   now(): number;

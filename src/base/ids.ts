@@ -7,10 +7,16 @@ import { HearsayError } from './errors.ts';
 declare const brand: unique symbol;
 type Branded<Name extends string> = string & { readonly [brand]: Name };
 
-/** The id of a peer: its Ed25519 public key, as 64 lower-case hex digits. Make one from text with `peerId`. */
+/**
+ * The id of a peer: its Ed25519 public key, as 64 lower-case hex digits. Make one from text with `peerId`.
+ * @category Basics
+ */
 export type PeerId = Branded<'PeerId'>;
 
-/** The id of a rumor: SHA-256 over domain tag, topic, mark and payload bytes, as 64 lower-case hex digits. */
+/**
+ * The id of a rumor: SHA-256 over domain tag, topic, mark and payload bytes, as 64 lower-case hex digits.
+ * @category Basics
+ */
 export type RumorId = Branded<'RumorId'>;
 
 /** The length of a peer id or a rumor id, in bytes. */
@@ -26,7 +32,7 @@ const DIGITS = '0123456789abcdef';
 let lastPeer: string | undefined;
 let lastRumor: string | undefined;
 
-/** Whether `value` has the form of a peer id. Does not check that it is a valid Ed25519 public key. */
+/** Whether `value` has the form of a peer id. Does not check that it is a valid Ed25519 public key. @category Basics */
 export function isPeerId(value: unknown): value is PeerId {
   if (typeof value !== 'string') return false;
   if (value === lastPeer) return true;
@@ -53,6 +59,7 @@ export function uncheckedRumorId(hash: string): RumorId {
 /**
  * Reads a peer id that a person typed. Accepts upper case, and white space around it.
  * @throws HearsayError `HEARSAY_BAD_PEER_ID` unless it is 64 hex digits
+ * @category Basics
  */
 export function peerId(value: string): PeerId {
   const lower = typeof value === 'string' ? value.trim().toLowerCase() : value;

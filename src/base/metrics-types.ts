@@ -1,7 +1,7 @@
 /** Public types of a node's metrics and link statistics. Sans-I/O. */
 import type { PeerId } from './ids.ts';
 
-/** A link to a peer. */
+/** A link to a peer. @category Networks */
 export interface Link {
   readonly peer: PeerId;
   /** Whether the link goes through a relay, because neither end can dial the other. */
@@ -22,7 +22,7 @@ export interface Link {
   readonly version: number;
 }
 
-/** Counters and gauges of a node. Counters start at 0 when the node starts. */
+/** Counters and gauges of a node. Counters start at 0 when the node starts. @category Advanced */
 export interface NodeMetrics {
   /** The number of open links. */
   readonly links: number;
@@ -67,7 +67,7 @@ export interface OutboxMetrics {
   readonly isFull: boolean;
 }
 
-/** The traffic of one app, topic or group. */
+/** The traffic of one app, topic or group. @category Advanced */
 export interface AppMetrics {
   /** The name of the app or topic. A group has an internal one that starts with `group/`. */
   readonly name: string;
@@ -87,7 +87,7 @@ export interface AppMetrics {
   readonly peers: readonly PeerMetrics[];
 }
 
-/** The traffic between one app and one peer. */
+/** The traffic between one app and one peer. @category Advanced */
 export interface PeerMetrics {
   readonly peer: PeerId;
   /** The number of messages that this node sent to the peer, or announced to it by id. */

@@ -6,7 +6,10 @@
 // `imul` is looked up once, because a test runner's sandbox makes globals slow.
 const { imul } = Math;
 
-/** A stream of random numbers. A node has one root stream, and `fork` gives each component an independent stream. */
+/**
+ * A stream of random numbers. A node has one root stream, and `fork` gives each component an independent stream.
+ * @category Advanced
+ */
 export interface Random {
   /** A whole number from 0 to `bound` - 1, all equally likely. `bound` is a whole number from 1 to 2^32. */
   below(bound: number): number;

@@ -13,12 +13,14 @@ export type PeekReaders = Readonly<Record<Path, (bowl: Bowl) => unknown>>;
 /**
  * A poke whose data have been validated against the schema for its mark. The type is a discriminated union with one
  * member for each mark in `P`, the agent's table of schemas.
+ * @category Advanced
  */
 export type Poked<P> = { readonly [M in keyof P]: { readonly mark: M; readonly data: OutputOf<P[M]> } }[keyof P];
 
 /**
  * The argument of {@link defineAgent}: an agent that declares a schema for each poke and a function for each peek. All
  * handlers except `onPoke` and `onPeek` are the same as in an ordinary `Agent`.
+ * @category Agents
  */
 export interface AgentDefinition<P, R> extends Omit<Agent, 'onPoke' | 'onPeek'> {
   /** A schema for each mark. Give both `pokes` and `onPoke`, or neither. */
@@ -37,6 +39,7 @@ declare const declared: unique symbol;
 /**
  * An agent from {@link defineAgent}. The property that lists its pokes and peeks exists only for the compiler, not at
  * run time.
+ * @category Agents
  */
 export interface DeclaredAgent<P, R> extends Agent {
   readonly [declared]: { readonly pokes: P; readonly peeks: R };
@@ -45,7 +48,10 @@ export interface DeclaredAgent<P, R> extends Agent {
 /** A final parameter that is optional if its type includes `undefined`. */
 export type Argument<Data> = undefined extends Data ? [data?: Data] : [data: Data];
 
-/** The typed `poke` and `peek` of the app that `node.run` returns for an agent from {@link defineAgent}. */
+/**
+ * The typed `poke` and `peek` of the app that `node.run` returns for an agent from {@link defineAgent}.
+ * @category Agents
+ */
 export interface DeclaredApp<P, R> {
   /**
    * Gives the agent a command, whose data must match the schema declared for the mark.
@@ -60,6 +66,7 @@ export interface DeclaredApp<P, R> {
  * Makes an agent whose pokes are checked against schemas, and whose app has typed `poke` and `peek`, also under
  * `withGossip`.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ * @category Agents
  * @example
  * const counter = defineAgent({
  *   pokes: { add: z.number() },

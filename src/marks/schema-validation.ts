@@ -9,17 +9,20 @@ import { oneLine } from './name-validation.ts';
  */
 export type Check = (value: unknown) => unknown;
 
-/** Validates data and gives them a type. It must be synchronous. */
+/** Validates data and gives them a type. It must be synchronous. @category Basics */
 export type Schema = StandardSchemaV1 | Check;
 
-/** The type of the data that you publish: the schema's input. For a function, its return type. */
+/** The type of the data that you publish: the schema's input. For a function, its return type. @category Advanced */
 export type InputOf<S> = S extends StandardSchemaV1
   ? StandardSchemaV1.InferInput<S>
   : S extends (value: unknown) => infer Output
     ? Output
     : never;
 
-/** The type of a message's data as the receiving app gets them, after validation: the output type of the schema `S`. */
+/**
+ * The type of a message's data as the receiving app gets them, after validation: the output type of the schema `S`.
+ * @category Advanced
+ */
 export type OutputOf<S> = S extends StandardSchemaV1
   ? StandardSchemaV1.InferOutput<S>
   : S extends (value: unknown) => infer Output

@@ -7,6 +7,7 @@ import type { Reach } from '../network/peers/addresses/own-node-reachability.ts'
 /**
  * The value of `node.reach`: who can connect to this node, and whether the messages that the user has sent still get to
  * friends after this node goes offline.
+ * @category Networks
  */
 export interface NodeReach extends Reach {
   /**

@@ -5,7 +5,7 @@ import { expect } from '../base/errors.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import type { SeenEntry, Store } from '../store/store.ts';
 
-/** The seen-set of one agent. Get it with `node.seen(name)`. */
+/** The seen-set of one agent. Get it with `node.seen(name)`. @category Basics */
 export interface SeenHandle {
   /** A cold Observable of the seen-set's entries on disk, oldest first, each rumor id once. */
   replay(): Observable<SeenEntry>;

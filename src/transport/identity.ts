@@ -8,7 +8,10 @@ import { expect, HearsayError } from '../base/errors.ts';
 import { readHex, type PeerId } from '../base/ids.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 
-/** The key pair of a node. Anybody who has it can act as that peer, so keep it secret and backed up. */
+/**
+ * The key pair of a node. Anybody who has it can act as that peer, so keep it secret and backed up.
+ * @category Networks
+ */
 export interface Identity {
   /** The id under which others know the node: `publicKey` in hex. */
   readonly id: PeerId;
@@ -25,7 +28,7 @@ export interface Identity {
 const SEED_BYTES = 32;
 const seeds = /* @__PURE__ */ new WeakMap<Identity, Uint8Array>();
 
-/** Makes a new identity, in memory only. */
+/** Makes a new identity, in memory only. @category Networks */
 export function createIdentity(): Identity {
   return new Ed25519Identity(primitives().randomBytes(SEED_BYTES));
 }
@@ -33,6 +36,7 @@ export function createIdentity(): Identity {
 /**
  * Makes the identity that belongs to a seed. The same seed always gives the same peer.
  * @throws HearsayError `HEARSAY_BAD_IDENTITY` unless the seed has 32 bytes
+ * @category Networks
  */
 export function identityFromSeed(seed: Uint8Array): Identity {
   if (!isBytes(seed) || seed.length !== SEED_BYTES) {
@@ -48,6 +52,7 @@ export function identityFromSeed(seed: Uint8Array): Identity {
  * @throws HearsayError `HEARSAY_BAD_IDENTITY` if the file is unreadable, readable by other users, or not an identity
  *   file;
  *   `HEARSAY_STORE_FAILED` if a new one cannot be written
+ * @category Networks
  */
 export async function openIdentity(dir: string, options?: { readonly allowGroupAccess?: boolean }): Promise<Identity> {
   expect(typeof dir === 'string' && dir !== '', 'dir', 'to be the name of a directory', dir);

@@ -18,10 +18,10 @@ import {
   type Visitor,
 } from './transport.ts';
 
-/** Runs a function later, never at once. Messages keep their order even if the delays differ. */
+/** Runs a function later, never at once. Messages keep their order even if the delays differ. @category Networks */
 export type Schedule = (run: () => void) => void;
 
-/** How a {@link MemoryNetwork} behaves. */
+/** How a {@link MemoryNetwork} behaves. @category Networks */
 export interface MemoryNetworkOptions {
   /**
    * Decides when each message is delivered, and when a node learns of a new or a closed connection.
@@ -38,6 +38,7 @@ interface Listener {
 
 /**
  * A network for several nodes in one process, without sockets. Nodes on different networks cannot reach each other.
+ * @category Networks
  * @example
  * const network = new MemoryNetwork();
  * const ann = await createNode({ dir: './ann', transports: [network.transport('ann')], listen: 'memory://ann' });

@@ -2,7 +2,7 @@
 import { expect } from '../base/errors.ts';
 import { isSchema, type Schema } from '../marks/schema-validation.ts';
 
-/** The result of {@link args}. */
+/** The result of {@link args}. @category Advanced */
 export interface Args<Schemas extends readonly unknown[] = readonly Schema[]> {
   /** One schema for each argument, in order. */
   readonly argumentSchemas: Schemas;
@@ -10,6 +10,7 @@ export interface Args<Schemas extends readonly unknown[] = readonly Schema[]> {
 
 /**
  * Declares the arguments of an event, or of a method under `inPlace`, with one schema for each.
+ * @category Basics
  * @example
  * withGossip(map, { methods: { set: args(z.string(), z.number()) }, reset: () => map.clear(), inPlace: true });
  */

@@ -9,6 +9,7 @@ import type { GossipConfig } from './config.ts';
  * Changes the config, when a handler returns it: `return configure({ hops: 3 })`. The change is saved and applies at
  * once; fields you leave out stay as they are. If a value is out of range, the event fails with `HEARSAY_BAD_CONFIG`.
  * In `onInit` it only sets defaults: it does not override the fields that the user has chosen on another device.
+ * @category Agents
  */
 export function configure(change: Partial<GossipConfig>): Effect {
   return fact([CONFIG_PATH], GOSSIP_CONFIG_MARK, change);
@@ -17,6 +18,7 @@ export function configure(change: Partial<GossipConfig>): Effect {
 /**
  * Reads the config in effect. Works in every handler of the agent, and in those of wrappers around it.
  * @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the agent does not run under `withGossip`
+ * @category Agents
  */
 export function readConfig(bowl: Bowl): GossipConfig {
   expectObject('bowl', bowl);

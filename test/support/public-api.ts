@@ -64,7 +64,9 @@ export function publicExports(): PublicExport[] {
       const symbol = resolved(checker, alias);
       if (!found.has(symbol)) found.set(symbol, { name: alias.name, entry });
     }
-  const reader = new TypeReader(checker, new Set([...found.keys()].flatMap(({ declarations = [] }) => declarations)));
+  // The beta half of a union, such as `ExtensionNodeEvent`, is documented with the whole union.
+  const owners = [...found.keys()].filter(({ name }) => !name.startsWith('Extension'));
+  const reader = new TypeReader(checker, new Set(owners.flatMap(({ declarations = [] }) => declarations)));
   return [...found].map(([symbol, names]) => ({
     ...names,
     path: relative(ROOT, symbol.declarations![0]!.getSourceFile().fileName).replaceAll(sep, '/'),

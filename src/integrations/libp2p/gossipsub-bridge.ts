@@ -38,8 +38,8 @@ const MAX_MESSAGE_BYTES = 1_000_000;
  * Copies the messages of a topic to gossipsub, and those of gossipsub to the topic. A message that the topic's
  * validator does not accept does not cross. Works until you leave the topic or close the bridge.
  * @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join`, or the libp2p node has not started
- * @example bridgeGossipsub(await node.join({ name: 'news' }), libp2p);
  * @beta
+ * @example bridgeGossipsub(await node.join({ name: 'news' }), libp2p);
  */
 export function bridgeGossipsub(
   topic: Topic,

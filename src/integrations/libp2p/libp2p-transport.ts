@@ -28,10 +28,10 @@ const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
 /**
  * Runs hearsay over your libp2p node. Stop that node yourself, after `node.close()`.
  * @throws HearsayError `HEARSAY_NOT_SUPPORTED` where libp2p does not run, as in Node 20
+ * @beta
  * @example
  * const listen = `libp2p://${libp2p.peerId}`;
  * const node = await createNode({ dir: './ann', transports: [libp2pTransport(libp2p)], listen });
- * @beta
  */
 export function libp2pTransport(libp2p: Libp2pNode): Transport {
   // Without `Promise.withResolvers`, libp2p starts, and then every connection fails silently.

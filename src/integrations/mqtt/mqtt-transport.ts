@@ -23,9 +23,9 @@ const BROKER_FIELDS: readonly string[] = ['url', 'username', 'password'];
  * Connects nodes that cannot be dialled, such as web pages, through MQTT brokers. The node listens at each of them, and
  * contacts no other broker. Links stay encrypted end to end.
  * @param brokers one to four WebSocket URLs, or objects with a login. Two nodes need one URL in common
+ * @beta
  * @example createNode({ dir, transports: [mqttTransport(['wss://broker.example/mqtt']), rtcTransport()] })
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
- * @beta
  */
 export function mqttTransport(brokers: readonly (string | MqttBroker)[]): Transport {
   const isList = Array.isArray(brokers) && brokers.length >= 1 && brokers.length <= MAX_BROKERS;

@@ -9,9 +9,8 @@ export type { SharedPage, ShareOptions } from './share-types.ts';
  * Shares a store, or keys of `localStorage`, with the people whom the user invites. A second call with the same `name`
  * replaces the first, as in a hot reload. Outside a page it opens nothing.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
- * @category Basics
- * @example share({ name: 'board', relay: 'wss://relay.example', store: useBoard, state: zustandState(['cards']) });
  * @beta
+ * @example share({ name: 'board', relay: 'wss://relay.example', store: useBoard, state: zustandState(['cards']) });
  */
 export function share<Store extends object = object, State = unknown>(options: ShareOptions<Store, State>): SharedPage {
   const untyped = options as unknown as ShareOptions;

@@ -15,8 +15,8 @@ interface PiniaStore<State> {
  * Shares fields of a Pinia store. Pinia keeps no initial state, so `fields` gives their values in a new installation.
  * An object with an `id` is updated in place.
  * @param ready resolves once an asynchronous plugin has loaded the store
- * @example withGossip(useCart(), { state: piniaState({ items: [] }), existing: 'share' });
  * @beta
+ * @example withGossip(useCart(), { state: piniaState({ items: [] }), existing: 'share' });
  */
 export function piniaState<State>(
   fields: NoInfer<Exclude<Fields<State>, readonly unknown[]>>,

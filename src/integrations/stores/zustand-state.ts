@@ -18,8 +18,8 @@ interface ZustandStore<State> {
  * Shares fields of a Zustand store, also under `persist` and `immer`. It awaits `persist`, and a later `rehydrate()`
  * leaves the shared fields as they are. If the hydration fails, a first start fails with `HEARSAY_BAD_DATA`, and later
  * ones go on from the log. Before Zustand 4.5, `fields` must give values.
- * @example withGossip(useBoard, { state: zustandState(['columns']), existing: 'share' });
  * @beta
+ * @example withGossip(useBoard, { state: zustandState(['columns']), existing: 'share' });
  */
 export function zustandState<State>(fields: NoInfer<Fields<State>>): (store: ZustandStore<State>) => StateAccess<Data> {
   const selection = new Selection(fields);

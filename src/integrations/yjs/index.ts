@@ -21,8 +21,8 @@ const opened = new WeakMap<AnyGroup, Map<string, Y.Doc>>();
  * `doc.whenSynced` waits for that, and rejects with `HEARSAY_CLOSED` if the group was closed already. Throws
  * `HEARSAY_BAD_CONFIG` if `group` is no group.
  * @param name for more than one document in a group
- * @example const list = openDoc(trip).getArray<string>('shopping');
  * @beta
+ * @example const list = openDoc(trip).getArray<string>('shopping');
  */
 export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
   if ((group as unknown) instanceof Promise)
@@ -50,9 +50,9 @@ export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
  * Resolves once every change so far is on this device's disk, in each group that shares the document. It rejects if a
  * change cannot be saved, with `HEARSAY_REFUSED` for a reader's change, with `HEARSAY_CLOSED` for a change after its
  * provider or group was closed, and with `HEARSAY_BAD_CONFIG` if no group has ever shared the document.
+ * @beta
  * @example list.push(['milk']); await whenSaved(doc);
  * @throws HearsayError if it cannot be saved, or if no group shares the document
- * @beta
  */
 export async function whenSaved(doc: Y.Doc): Promise<void> {
   expectObject('doc', doc);

@@ -7,7 +7,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
 import type { Listening } from '../../transport/transport.ts';
 
-/** A person on your local network who is also searching for people. */
+/** A person on your local network who is also searching for people. @category Networks */
 export interface NearbyPerson {
   /** A random id, which tells apart people with the same name. It is no peer id. */
   readonly id: string;
@@ -25,6 +25,7 @@ export interface NearbyPerson {
 /**
  * The result of pairing, once two people in a local network have each chosen the other. Both must compare the
  * confirmation code `code` and then accept.
+ * @category Networks
  */
 export interface Greeted {
   readonly peer: PeerId;

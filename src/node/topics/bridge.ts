@@ -12,7 +12,7 @@ import type { TopicBacklog } from './shared-topic.ts';
 import type { Published, Topic } from './topic-types.ts';
 import { TopicHandle } from './topic-handle.ts';
 
-/** Options of {@link bridge}. */
+/** Options of {@link bridge}. @category Networks */
 export interface BridgeOptions {
   /**
    * A message crosses only if this returns a truthy value. A promise counts as a failure, so the message does not
@@ -26,7 +26,10 @@ export interface BridgeOptions {
   readonly map?: (bytes: Uint8Array) => Uint8Array;
 }
 
-/** An event of a bridge, from `bridge.events$`. There is none for messages that the other topic already has. */
+/**
+ * An event of a bridge, from `bridge.events$`. There is none for messages that the other topic already has.
+ * @category Networks
+ */
 export type BridgeEvent =
   | { readonly type: 'Crossed'; readonly to: string; readonly published: Published }
   /**
@@ -43,7 +46,7 @@ export type BridgeEvent =
       readonly error?: unknown;
     };
 
-/** A bridge between two topics. It closes when you leave one of them. */
+/** A bridge between two topics. It closes when you leave one of them. @category Networks */
 export interface Bridge extends AsyncDisposable {
   /** The number of messages that crossed. */
   readonly crossed: number;
@@ -64,7 +67,7 @@ export interface Bridge extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** The type of {@link bridge}. */
+/** The type of {@link bridge}. @category Networks */
 export interface BridgeMaker {
   /**
    * Copies all messages from one topic to another, also those that this node sends. The topics can belong to different
@@ -202,6 +205,7 @@ export class TopicBridge implements Bridge {
  * Connects two topics. It works until you leave one of them or close the bridge. It copies all messages of `from` to
  * `to`, also those that this node sends. Throws `HEARSAY_BAD_CONFIG` for an unknown option, if an argument is no topic,
  * or if both are the same topic.
+ * @category Networks
  * @example
  * const [news, archive] = [await node.join({ name: 'news' }), await node.join({ name: 'archive' })];
  * bridge(news, archive, { filter: (bytes) => bytes.length < 1000 });

@@ -8,6 +8,7 @@ import { UnreadQueue, type UnreadLimits } from '../../base/util/unread-queue.ts'
 /**
  * A local subscription to a topic, from `topic.subscribe()`. It keeps messages until you read them. If more than
  * `limits.maxUnread` wait, it loses the oldest.
+ * @category Networks
  * @example
  * for await (const bytes of topic.subscribe()) {
  *   if (bytes.length === 0) break; // leaving the loop closes the local subscription

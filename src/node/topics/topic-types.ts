@@ -5,7 +5,7 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { AloneReason } from '../../base/delivery-trace-types.ts';
 import type { TopicSubscription } from './buffered-topic-subscription.ts';
 
-/** Options of `node.join`. */
+/** Options of `node.join`. @category Networks */
 export interface JoinOptions {
   /**
    * The name of the topic, 1 to 64 bytes. Everybody who joins the same name gets the same messages. No agent of this
@@ -34,7 +34,7 @@ export interface JoinOptions {
   readonly repeat?: boolean;
 }
 
-/** The result of `topic.gossip`. */
+/** The result of `topic.gossip`. @category Networks */
 export interface Published extends Omit<Publication, 'known'> {
   readonly id: RumorId;
   /** Whether the message was published. If not, nobody gets it, and `reason` says why. */
@@ -49,7 +49,7 @@ export interface Published extends Omit<Publication, 'known'> {
   readonly reason?: 'known' | 'overloaded' | 'silent' | 'left';
 }
 
-/** An event of a topic, from `topic.events$`. */
+/** An event of a topic, from `topic.events$`. @category Networks */
 export type TopicEvent =
   /** The topic has its first neighbour. */
   | { readonly type: 'Joined' }
@@ -92,6 +92,7 @@ export type TopicEvent =
 /**
  * A joined topic, from `node.join`. If you join the same topic twice, both handles share their neighbours,
  * and the node leaves with the last one. All local subscriptions get the same `Uint8Array`, so do not change it.
+ * @category Networks
  * @example
  * await using topic = await node.join({ name: 'news', bootstrap: ['ws://203.0.113.7:7700'] });
  * topic.messages$.subscribe((bytes) => console.log(new TextDecoder().decode(bytes)));

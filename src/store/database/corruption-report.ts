@@ -1,7 +1,7 @@
 /** The report of a corrupt database that was repaired, or renamed and replaced by an empty one. */
 import { HearsayError } from '../../base/errors.ts';
 
-/** The outcome of recovering a corrupt database. */
+/** The outcome of recovering a corrupt database. @category Advanced */
 export interface Rescue {
   /** A description of the corruption, by LevelDB or hearsay. */
   readonly found: string;

@@ -6,7 +6,10 @@ import { HearsayError, type ErrorCode } from '../../base/errors.ts';
 import { parseAddress } from '../../transport/address/address.ts';
 import { MAX_MESSAGE_BYTES, type Connection, type Listening, type Transport } from '../../transport/transport.ts';
 
-/** The transport that one test case of the compliance suite runs on. Make a new one for each case. */
+/**
+ * The transport that one test case of the compliance suite runs on. Make a new one for each case.
+ * @category Networks
+ */
 export interface TransportUnderTest {
   /** The implementation to test. */
   readonly transport: Transport;
@@ -21,7 +24,7 @@ export interface TransportUnderTest {
   dispose(): Promise<void>;
 }
 
-/** One requirement of a transport, as a test. */
+/** One requirement of a transport, as a test. @category Networks */
 export interface ComplianceCase {
   /** The requirement, as a title for a test. */
   readonly name: string;

@@ -19,6 +19,7 @@ import {
 /**
  * The requirements for a transport, as cases for any test runner. They are independent, so they may run in any order,
  * or at once.
+ * @category Networks
  * @example for (const { name, run } of transportCompliance) test(name, () => run(makeMyTransport));
  */
 export const transportCompliance: readonly ComplianceCase[] = [

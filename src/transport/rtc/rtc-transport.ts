@@ -11,6 +11,7 @@ const loadRtc = /* @__PURE__ */ lazily(() => import('#rtc'));
 /**
  * The WebRTC transport. It is one of the defaults, so you need this function only if you set `transports` yourself. In
  * Node it needs the package `node-datachannel`.
+ * @category Networks
  */
 export function rtcTransport(): Transport {
   let transport: Transport | undefined;

@@ -14,7 +14,10 @@ export const MAX_WS_FRAME_BYTES: number = 16 * 1024;
 /** One or several certificates or keys, as PEM. */
 type Pem = string | Uint8Array | (string | Uint8Array)[];
 
-/** Options of `wsTransport`. A browser needs none of them: it only dials, and has its own certificate authorities. */
+/**
+ * Options of `wsTransport`. A browser needs none of them: it only dials, and has its own certificate authorities.
+ * @category Networks
+ */
 export interface WsTransportOptions {
   /** TLS settings for `wss`. Listening needs `cert` and `key`. For dials, `ca` replaces the usual authorities. */
   readonly tls?: { readonly cert?: Pem; readonly key?: Pem; readonly ca?: Pem };
@@ -61,6 +64,7 @@ export interface WsTransportOptions {
  * The WebSocket transport's option `page` is an HTTP request handler that serves a web page. This interface and
  * {@link WebResponse} are the types of that handler's arguments: the subsets of Node's `http.IncomingMessage` and
  * `http.ServerResponse` that most such handlers need.
+ * @category Networks
  */
 export interface WebRequest {
   /** This and `method` are those of Node's `IncomingMessage`. */
@@ -68,7 +72,7 @@ export interface WebRequest {
   readonly method?: string | undefined;
 }
 
-/** The part of Node's `ServerResponse` that a page needs: `writeHead` and `end`. */
+/** The part of Node's `ServerResponse` that a page needs: `writeHead` and `end`. @category Networks */
 export interface WebResponse {
   writeHead(status: number, headers?: Readonly<Record<string, string>>): unknown;
   end(body?: string | Uint8Array): unknown;
@@ -77,6 +81,7 @@ export interface WebResponse {
 /**
  * Why the transport refused a socket. `bad-http` includes requests that took too long. `foreign-page`: a web page that
  * {@link WsTransportOptions.origins} does not list.
+ * @category Networks
  */
 export type WsRefusal =
   | 'accept-failed'

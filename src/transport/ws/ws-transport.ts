@@ -11,6 +11,7 @@ import type { WsTransportOptions } from './options.ts';
 /**
  * The default transport: WebSockets, for `ws://` and `wss://` addresses. You need it only to set options. Throws
  * `HEARSAY_BAD_CONFIG` for an invalid option.
+ * @category Networks
  * @example createNode({ dir, listen: 'wss://0.0.0.0:443', transports: [wsTransport({ tls: { cert, key } })] })
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */

@@ -48,8 +48,8 @@ export function jumpIn(text: string): number | undefined {
  * Where an index of a string, such as a caret, belongs after the string has changed. It stays before text that was
  * inserted right at it, and the end of the user's last edit stays behind that edit.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
- * @example shiftedIndex('a cat', 'a big cat', 4); // 8
  * @beta
+ * @example shiftedIndex('a cat', 'a big cat', 4); // 8
  */
 export function shiftedIndex(before: string, after: string, index: number): number {
   for (const [field, text] of Object.entries({ before, after }))

@@ -5,7 +5,7 @@ import { isBrokerAddress, isRelayAddress } from '../../../transport/address/url-
 /** The result of requesting a port mapping. `closed`: refused or unanswered. `shared`: carrier-grade NAT. */
 export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed' | 'shared';
 
-/** Whether and how other peers can connect to this node. */
+/** Whether and how other peers can connect to this node. @category Networks */
 export interface Reach {
   /**
    * The scope from which the node can be dialled. `anybody`: everywhere. `through-friends`: through pals that act as

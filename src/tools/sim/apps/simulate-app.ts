@@ -17,13 +17,13 @@ const MAX_PEOPLE = 10_000;
  * encryption between them. It needs the package `memory-level`.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_NOT_SUPPORTED` without `memory-level`, and any error of your
  *   `run`
+ * @beta
  * @example
  * await using simulation = await simulateApp({ people: 1_000, run: (node) => node.run('notes', notes) });
  * simulation.away(0.5);
  * await simulation.apps[0]?.poke('write', 'hello');
  * await simulation.pass(60_000);
  * console.log(simulation.heard('hello').length);
- * @beta
  */
 export async function simulateApp<App extends MessageSource>(
   options: SimulateAppOptions<App>,

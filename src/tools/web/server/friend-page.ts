@@ -15,8 +15,8 @@ let files: Promise<ReadonlyMap<string, PageFile>> | undefined;
 /**
  * Serves the friend page at the node's listen address, for the QR code of `showPage`. A friend who opens it with an
  * invite needs only a browser.
- * @example createNode({ dir, listen: 'ws://0.0.0.0:7700', transports: [wsTransport({ page: friendPage })] })
  * @beta
+ * @example createNode({ dir, listen: 'ws://0.0.0.0:7700', transports: [wsTransport({ page: friendPage })] })
  */
 export function friendPage(request: WebRequest, response: WebResponse): void {
   expectObject('request', request);

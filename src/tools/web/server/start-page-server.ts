@@ -50,12 +50,12 @@ export interface ShownPage extends AsyncDisposable {
 
 /**
  * Shows a node in a page: its friends, how messages travel, and why somebody did not get one.
+ * @beta
  * @example
  * const { url } = await showPage(node);
  * console.log(`Open ${url}`);
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_PORT_IN_USE`, and `HEARSAY_ALREADY_RUNNING` if the node has a
  *   page already
- * @beta
  */
 export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
   check(node, options);
