@@ -14,6 +14,7 @@ const waiting = [
   `eslint --max-warnings 0 --no-warn-ignored ${files}`,
   `prettier --check --ignore-unknown --log-level warn ${files}`,
   'depcruise src --config .dependency-cruiser.js',
+  'node scripts/api.js --check',
   'tsc -p tsconfig.json',
   'tsc -p config/tsconfig.browser.json --noEmit',
   'tsc -p config/tsconfig.page.json',

@@ -29,7 +29,6 @@ jobs:
           grep --quiet "^## $version - " CHANGELOG.md || { echo "::error::CHANGELOG.md lacks $version."; exit 1; }
       - run: npm ci
       - run: npm run check
-      - run: npm run api -- --check
       - run: PHASE=default npm run test:core
       - run: PHASE=simulations npm run test:core
       - run: PHASE=real-time npm run test:core

@@ -23,7 +23,6 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm run check
-      - run: npm run api -- --check
 
   test:
     strategy:

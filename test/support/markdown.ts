@@ -33,7 +33,8 @@ export interface Page {
 }
 
 /** Folders of installed or generated files. */
-const SKIPPED = new Set(['node_modules', 'dist', 'build', 'coverage', '.git']);
+/** `config` has the generated report of the API, which is no page. */
+const SKIPPED = new Set(['node_modules', 'dist', 'build', 'coverage', '.git', 'config']);
 const FENCED = /^( *)(`{3,}|~{3,})(.*)\n([^]*?)^ *\2$/gm;
 
 export function parsePage(path: string, text: string): Page {
