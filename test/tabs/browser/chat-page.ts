@@ -27,6 +27,7 @@ const PAGE = `
     handlers: () => wrap(),
     debounced: () => wrap({ outgoing: rxjs.debounceTime(3600000) }),
     delayed: () => wrap({ outgoing: rxjs.delay(3600000) }),
+    noTarget: () => withGossip({}, { events: { line: String } }),
     marks: () => withGossip({}, { marks }),
     debouncedMarks: () => withGossip({}, { marks, outgoing: rxjs.debounceTime(3600000) }),
     opening: () => withGossip({ onInit: () => ((globalThis.inits += 1), configure({ tell: 'anybody' })) }, { marks }),
@@ -40,7 +41,7 @@ const PAGE = `
     return app.ready;
   };`;
 
-export type Form = 'handlers' | 'debounced' | 'delayed' | 'marks' | 'debouncedMarks' | 'opening';
+export type Form = 'handlers' | 'debounced' | 'delayed' | 'noTarget' | 'marks' | 'debouncedMarks' | 'opening';
 
 /** The globals of the page. */
 export interface ChatPage {
