@@ -1,5 +1,5 @@
 // A plugin of TypeDoc. It lists the names of each module, and the members of each type, by their tier. The tag `@beta`
-// decides first, and then `@category`. An export without a tier fails the build.
+// decides first, then `@deprecated`, and then `@category`. An export without a tier fails the build.
 import { Converter, ReflectionCategory, ReflectionKind } from 'typedoc';
 
 const TIERS = {
@@ -21,15 +21,23 @@ function ownTierOf(reflection) {
     all.flatMap(({ comment }) => comment ?? []),
   );
   if (areBeta(own) || areBeta(ofSignatures)) return 'Beta';
+  if (own.some((comment) => comment.getTag('@deprecated'))) return 'Legacy';
   return [...own, ...ofSignatures]
     .flatMap((comment) => comment.getTag('@category')?.content[0].text.trim() ?? [])
     .at(0);
 }
 
+/** The member in the type that declares it. */
+function originOf(member) {
+  // TypeDoc traces a member from the language's own types, such as `[asyncDispose]`, to any other type that has it.
+  const base = member.name.startsWith('[') ? undefined : member.inheritedFrom?.reflection;
+  return base?.isDeclaration() && base !== member ? originOf(base) : member;
+}
+
 function tierOf(given) {
   const reflection = given.isReference() ? given.getTargetReflectionDeep() : given;
-  const base = reflection.inheritedFrom?.reflection;
-  if (base?.isDeclaration() && tierOf(base) === 'Beta') return 'Beta';
+  const origin = originOf(reflection);
+  if (origin !== reflection && tierOf(origin) === 'Beta') return 'Beta';
   const isMember = !reflection.parent.kindOf(ReflectionKind.Module);
   return (
     ownTierOf(reflection) ?? (isMember && reflection.parent.isDeclaration() ? tierOf(reflection.parent) : undefined)
