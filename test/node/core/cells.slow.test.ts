@@ -1,4 +1,4 @@
-/** Each cell of the two tables under "What happens to a message" in docs/concepts/guarantees.md has a story here. */
+/** Each cell of the tables under "What happens to a message" in docs/concepts/guarantees.md has a story here. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, jest, test } from '@jest/globals';
 import { concatMap, filter, firstValueFrom, map, take } from 'rxjs';
@@ -194,7 +194,9 @@ const BY_READER: Record<string, (reader: Reader) => Promise<void>> = {
     expect([scene.cat.heard, scene.bob.heard, scene.ann.told('stranded')]).toEqual([['hello'], [], []]);
   },
 
-  async 'The message took a detour, and over 2,048 others came before [its shorter path](#reach)'(reader) {
+  async 'The message took a detour, and over 2,048 others came before [its shorter path](../reference/delivery.md#detours)'(
+    reader,
+  ) {
     const { circle, ann, bob, cat } = await behindCat(reader, 'ann-cat ann-dan cat-dan');
     await cat.close();
     await ann.say(lines(1_050));
@@ -300,6 +302,21 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     await scene.ann.say('hello');
     await scene.bob.start({ marks: { line: SIGNED.sworn } });
     expect([await settled(scene), scene.bob.told('invalid-data')]).toEqual([[[], []], ['1']]);
+  },
+
+  async 'The node starts with another `network` or `password`'() {
+    const { circle, ann, bob } = await circleOf('ann-bob', { all: OPEN });
+    await bob.close();
+    await ann.say('hello');
+    await ann.close();
+    await ann.start({ network: 'other' });
+    const dan = await circle.add('dan', { ...OPEN, network: 'other' }, ann);
+    await ann.say('welcome');
+    await circle.pass(20_000);
+    expect(dan.heard).toEqual(['welcome']);
+    await bob.start({ network: 'other' });
+    await circle.pass(40_000);
+    expect(bob.heard).toEqual(expect.arrayContaining(['hello', 'welcome']));
   },
 
   async "The sender's write fails"() {
@@ -437,21 +454,6 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     expect([await settled(scene), scene.bob.told('unheard')]).toEqual([[[], ['hello']], ['1']]);
   },
 
-  async 'The node starts with another `network` or `password`'() {
-    const { circle, ann, bob } = await circleOf('ann-bob', { all: OPEN });
-    await bob.close();
-    await ann.say('hello');
-    await ann.close();
-    await ann.start({ network: 'other' });
-    const dan = await circle.add('dan', { ...OPEN, network: 'other' }, ann);
-    await ann.say('welcome');
-    await circle.pass(20_000);
-    expect(dan.heard).toEqual(['welcome']);
-    await bob.start({ network: 'other' });
-    await circle.pass(40_000);
-    expect(bob.heard).toEqual(expect.arrayContaining(['hello', 'welcome']));
-  },
-
   async 'The same data are published again, without `repeat`'() {
     const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent' }, ann: { tell: NOBODY } });
     await ann.say('hello');
@@ -464,7 +466,9 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
 };
 
 const [[, ...readers] = [], ...byReader] = tableUnder('By reader');
-const [, ...atEitherEnd] = tableUnder('At either end');
+const atEitherEnd = ['When versions or options differ', 'When a disk fails', "In your app's code"].flatMap((heading) =>
+  tableUnder(heading).slice(1),
+);
 
 test('the tables have exactly the rows that have stories', () => {
   expect(byReader.map(([title]) => title)).toEqual(Object.keys(BY_READER));

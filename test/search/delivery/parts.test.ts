@@ -41,9 +41,10 @@ test('the number of faults among the excuses only falls', () => {
   expect(ALL_EXCUSES.filter(([, excuse]) => excuse.class === 'fault')).toHaveLength(16);
 });
 
-test("no excuse of the core is a fault, and each quotes a cell of the core's guarantees", () => {
-  const [page = ''] = readFileSync(new URL('concepts/guarantees.md', DOCS), 'utf8').split('\n## Outboxes\n');
-  const cells = page.match(/^\|.*/gm)?.flatMap((row) => row.split('|')) ?? [];
+test("no excuse of the core is a fault, and each quotes a cell of the core's guarantees or of their exceptions", () => {
+  const cells = ['concepts/guarantees.md', 'reference/delivery.md']
+    .flatMap((page) => readFileSync(new URL(page, DOCS), 'utf8').match(/^\|.*/gm) ?? [])
+    .flatMap((row) => row.split('|'));
   const wrong = ALL_EXCUSES.filter(
     ([, { isCore, manual, class: kind }]) =>
       isCore && (kind === 'fault' || !cells.some((cell) => cell.includes(manual))),

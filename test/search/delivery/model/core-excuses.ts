@@ -106,7 +106,7 @@ export const CORE_EXCUSES = {
     class: 'limit',
     isCore: true,
     isTold: true,
-    manual: 'After your restart under `pass`, that can take later ones too, which `stranded` counts.',
+    manual: 'If you have restarted under `pass`, the skip can take later messages too, which `stranded` counts.',
     applies(duty, { gaps }) {
       const { ledger, message } = duty;
       const reports = gaps.flatMap(({ from, to }) => {

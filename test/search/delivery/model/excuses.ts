@@ -494,7 +494,7 @@ const ROWS = {
   },
   'item-lagged': {
     class: 'limit',
-    manual: 'it misses the oldest rumors, and `app.events$` has `lagged` with their count',
+    manual: 'Beyond it, the app loses the oldest, and `lagged` counts them.',
     isTold: true,
     applies: (duty, { gaps }) => isItem(duty) && counting(duty, gaps, 'lagged'),
   },

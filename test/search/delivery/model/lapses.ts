@@ -148,7 +148,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'recent-again': {
     class: 'inherent',
     isCore: true,
-    manual: 'It gets the recent messages at each subscription',
+    manual: 'The sender offers its recent messages at each subscription.',
     promises: ['order'],
     applies(_, { phone, sender, message }) {
       if (sender === undefined || message === undefined) return false;
