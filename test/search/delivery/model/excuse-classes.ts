@@ -11,7 +11,7 @@ export interface Classified {
   readonly class: 'inherent' | 'choice' | 'limit' | 'fault';
   /** The sentence that allows it. A silent limit or fault quotes a row of the silent losses in the known issues. */
   readonly manual: string;
-  /** Only these apply under `--core`. None is a fault, and each quotes a cell of the guarantees' tables. */
+  /** Only these apply under `--core`. None is a fault, and each quotes a cell of the guarantees or their exceptions. */
   readonly isCore?: true;
   /** It also applies under `--outbox`. */
   readonly isOfOutbox?: true;
