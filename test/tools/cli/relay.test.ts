@@ -24,10 +24,11 @@ function upgrade({ url }: Relay, headers: Record<string, string>): Promise<numbe
   });
 }
 
-test('it prints the line that a page needs, and warns of a key that ends with the process', async () => {
+test('it prints the lines that a page and a program need, and warns of a key that ends with the process', async () => {
   const relay = spawnRelay(['--origin', 'https://App.example/board/', '--url', 'https://relay.example/']);
   expect(await relay.line()).toMatch(/for pages from https:\/\/app\.example, localhost\./);
   expect(await relay.line()).toBe("  tabNode({ dir: 'app', bootstrap: ['wss://relay.example'] })");
+  expect(await relay.line()).toBe('In Node, give createNode the same bootstrap.');
   await complains(relay, /Made a new key, which ends with this process.*HEARSAY_SEED/);
   await end(relay);
 });
