@@ -23,8 +23,10 @@ export function noteCause(pals: PalsApi, device: PeerId, cause: FriendChangeCaus
 }
 
 /** Returns and forgets the cause of an automatic change. `undefined` if the user made it. */
-export function takeCause(pals: PalsApi, device: PeerId): FriendChangeCause | undefined {
+export function takeCause(pals: PalsApi, device: PeerId, change?: 'meet' | 'part'): FriendChangeCause | undefined {
   const cause = CAUSES.get(pals)?.get(device);
+  // After a failed write, each target is announced again, also one whose drop is still waiting.
+  if (change === 'meet' && cause === 'lost') return undefined;
   CAUSES.get(pals)?.delete(device);
   return cause;
 }

@@ -425,4 +425,15 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'say', by: 'Ann', count: 70, bytes: 900 },
     ],
   },
+  "a failed write does not turn the drop of a friend's lost phone into the end of the friendship": {
+    seed: 55,
+    settings: { noOutbox: true, twoDevices: true },
+    steps: [
+      { do: 'restore', by: 'Bob' },
+      { do: 'restore', by: 'Bob' },
+      { do: 'say', by: 'Bob', stays: true },
+      { do: 'visit', by: 'Ann' },
+      { do: 'closeApp', by: 'Ann', device: 1, failWrite: 2 },
+    ],
+  },
 };
