@@ -182,7 +182,7 @@ describe('a failed write', () => {
     expect(new Set(leeches)).toEqual(new Set([1]));
   });
 
-  test('loses no removal of a device, and lets none of its lines overtake it', async () => {
+  test.each(['gesture', 'device list'])('of a %s lets no line overtake the removal of its device', async (kind) => {
     const { village, person, ann, bob } = await Village.of('ann-bob');
     const phone = person('phone');
     for (const one of [ann, bob, phone]) one.update();
@@ -192,7 +192,7 @@ describe('a failed write', () => {
     const failure = new Failure(ann);
     const { poked } = Host.prototype;
     jest.spyOn(Host.prototype, 'poked').mockImplementation(function (this: Host, ...given) {
-      if (given[1] === phone.id && given[2] !== GESTURE) failure.arm();
+      if (given[1] === phone.id && (given[2] === GESTURE) === (kind === 'gesture')) failure.arm();
       poked.apply(this, given);
     });
     await village.come(ann);
