@@ -430,7 +430,9 @@ const ROWS = {
     applies(duty, { phones }) {
       const { ledger, promise, reader, since } = duty;
       const [end = since] = since.isForFamily ? [] : ledger.successors(since);
-      const isShared = openWays(ledger, since, reader, Infinity, Infinity).length > 0;
+      // A label that returns after the withdrawal no longer shares the item.
+      const endedAt = ledger.successors(since).find(({ kind }) => kind === 'withdrawal')?.tick ?? Infinity;
+      const isShared = [endedAt, Infinity].every((at) => openWays(ledger, since, reader, at, at).length > 0);
       const hadIt = (phone: Phone): boolean =>
         phone.isLost && phone.lostAt > end.tick && phone.person !== reader.person && since.holders.has(phone);
       const isInherited = ({ successor, person }: Phone): boolean =>

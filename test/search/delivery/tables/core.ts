@@ -274,8 +274,7 @@ const NEW_MANNERS = {
   unawaited: { percent: 30, values: ON },
   /** The user acts this soon after opening the app. */
   soonMs: { percent: 35, values: [300, 1_500] },
-  /** One write fails: the first since the action, or a later one. A rejected call is repeated. */
-  failWrite: { percent: 30, values: [1, 1, 2, 3, 5] },
+  failWrite: MANNERS.failWrite,
   /** One read fails, counted from the start of the visit. A rejected start is repeated. */
   failRead: { percent: 20, values: [2, 5, 9, 12, 14, 16, 18, 20, 23] },
   /** One write fails at each other device. */

@@ -18,6 +18,8 @@ export const MANNERS = {
   /** A handshake accepts an error of under a day. */
   clockDays: { percent: 15, values: [365, 90, 3, -3, -365, 0.8, 0.8, -0.8], isRare: true },
   fullDisk: { percent: 15, values: ON },
+  /** One write fails: the first since the action, or a later one. In the core, a rejected call is repeated. */
+  failWrite: { percent: 30, values: [1, 1, 2, 3, 5] },
   crashBeforeWrite: { percent: 15, values: [1, 2, 3, 5, 8] },
   crashAfterWrite: { percent: 15, values: [1, 2, 3, 5] },
   /** An event of any device throws after this many calls that change a core. */

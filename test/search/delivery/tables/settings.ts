@@ -28,8 +28,8 @@ export const SETTINGS = {
   backedUp: { percent: 45, values: ON },
   /** Bob's app has been open for so long that it gathers its forwards. Only a fault closes it. */
   longOpen: { percent: 15, values: ON, ...WITH_OUTBOX },
-  /** At the end, each device visits alone. */
-  apart: { percent: 60, values: ON, ...WITH_OUTBOX },
+  /** At the end, each device visits alone, since a link would bring what an outbox has lost. */
+  apart: { percent: 100, values: ON, ...WITH_OUTBOX },
   /** At the end, the devices must fall silent. */
   rests: { percent: 15, values: ON, ...WITH_OUTBOX },
 } as const satisfies Record<string, Choice>;
