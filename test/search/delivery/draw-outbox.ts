@@ -7,18 +7,26 @@ import { OUTBOX_SCENES, OUTBOX_SETTINGS } from './tables/outbox.ts';
 /** Strangers have no outboxes, and the whole search draws `pass` with its mailboxes. */
 const LEFT_OUT = /^(noOutbox|open|pass)/;
 
+/** These say what the lines are like, and keep nobody from getting one. */
+const HARMLESS = /^(core|byContent|addressed|unsigned|asleep)$/;
+
+/** Other steps and apps spoil most long scenes, so each fourth seed has its scenes alone, and few of the settings. */
+const isBare = (seed: number): boolean => seed % 4 === 0;
+
 export function drawOutbox(seed: number): History {
   const random = seededRandom(`outbox ${seed}`);
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
   const core = drawCore(seed);
-  const kept = Object.entries(core.settings).filter(([name]) => !LEFT_OUT.test(name));
+  const kept = Object.entries(core.settings)
+    .filter(([name]) => !LEFT_OUT.test(name))
+    .filter(([name]) => !isBare(seed) || HARMLESS.test(name) || random.below(100) < 15);
   const drawn = Object.entries(OUTBOX_SETTINGS).filter(([, percent]) => random.below(100) < percent);
   const settings = { ...Object.fromEntries(kept), ...Object.fromEntries(drawn.map(([name]) => [name, true])) };
   // In most histories, people are seldom online together.
   const staysPercent = pick([0, 20, 100]);
   const alone = ({ stays, ...step }: Step): Step =>
     stays && random.below(100) < staysPercent ? { ...step, stays } : step;
-  const blocks = core.steps.map((step): readonly Step[] => [alone(step)]);
+  const blocks = (isBare(seed) ? [] : core.steps).map((step): readonly Step[] => [alone(step)]);
   for (let left = pick([1, 1, 2]); left > 0; left -= 1) {
     const [lead, friend] = pick([
       ['Ann', 'Bob'],

@@ -1,7 +1,18 @@
 /** For each mutant of `outbox-mutants.ts`, a short history that breaks a promise only with it. */
 import type { History, Step } from './history.ts';
 import type { PromiseName } from './model/ledger.ts';
-import { alone, overflowing } from './tables/outbox.ts';
+import { STEMS } from './sweep.ts';
+import {
+  admittingLate,
+  alone,
+  GONE_LATE,
+  holdingUp,
+  longerReach,
+  losingBody,
+  losingUntaken,
+  overflowing,
+  SMALL_WINDOW,
+} from './tables/outbox.ts';
 
 const found = (promise: PromiseName, settings: History['settings'], ...steps: readonly Step[]) => ({
   promise,
@@ -14,6 +25,9 @@ const SAYS = alone('Ann', { do: 'say' });
 const OVERFLOWS = alone('Ann', { do: 'say', atOnce: 30, count: 3 });
 const BLOCKS: Step = { do: 'changeClosed', by: 'Ann', whom: 'Bob', change: 'blocked', andBack: true };
 const REFUSES = { onWatchOfAnn: 'refuses' } as const;
+
+const FORWARDS = { hops: 2 } as const;
+const REACH = longerReach(0);
 
 export const OUTBOX_FINDINGS = {
   'take-back-is-final': found('closing', {}, SAYS, BLOCKS),
@@ -52,6 +66,34 @@ export const OUTBOX_FINDINGS = {
     { do: 'relayWiped', by: 'Ann' },
     alone('Bob', { do: 'say', bytes: 2_000 }),
     alone('Cat'),
+  ),
+  'taken-back-stays-confirmed': found('accounted', {}, alone('Ann', { do: 'block', whom: 'Bob' }), {
+    do: 'refusedInvite',
+    by: 'Ann',
+  }),
+  'exception-is-consent': found(
+    'arrives',
+    { byContent: true, formOfAnn: 'offering', onWatchOfAnn: 'throws' },
+    ...admittingLate('Ann', 'Bob'),
+  ),
+  'close-asks-nobody': found('closing', REFUSES, SAYS, { do: 'approveAndQuit', by: 'Ann' }, alone('Bob')),
+  'close-asks-in-each-round': found('rests', REFUSES, { do: 'say', by: 'Ann' }),
+  'link-refusal-keeps-consent': found('audience', REFUSES, { do: 'secondVerdict', by: 'Ann', verdict: 'refuses' }),
+  'link-exception-ends-consent': found('closes', REFUSES, { do: 'secondVerdict', by: 'Ann', verdict: 'throws' }),
+  'script-leaves-quietly': found('closing', {}, { do: 'script', by: 'Ann' }, alone('Bob')),
+  'apps-share-a-pass': found('closes', {}, { do: 'stuck', by: 'Bob' }),
+  'status-misses-longer-reach': found('closing', { ...FORWARDS, ...REACH.settings }, ...REACH.steps),
+  'gone-is-not-said': found('closing', SMALL_WINDOW, ...losingBody('Ann', 'Bob')),
+  'gone-counted-twice': found('accounted', { ...FORWARDS, ...SMALL_WINDOW }, ...GONE_LATE),
+  'erased-outbox-holds-up': found('closing', FORWARDS, ...holdingUp(), { do: 'outboxOff', by: 'Bob' }, alone('Cat')),
+  'unblock-drops-held-lines': found('accounted', FORWARDS, ...holdingUp(), { ...BLOCKS, by: 'Cat' }),
+  'refused-friend-is-proxy': { promise: 'audience' as const, ...STEMS },
+  'unblock-delivers-stems': { promise: 'audience' as const, ...STEMS },
+  'loss-counted-twice': found('accounted', SMALL_WINDOW, ...losingUntaken('Ann', 'Bob')),
+  'addressed-loss-counted-twice': found(
+    'accounted',
+    { ...SMALL_WINDOW, addressed: 'lines' },
+    ...losingUntaken('Ann', 'Bob'),
   ),
 };
 

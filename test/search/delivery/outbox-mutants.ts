@@ -5,6 +5,7 @@ const NOTHING = 'undefined';
 const APP = 'extensions/outbox/apps/attached-app.ts';
 const VIEW = 'extensions/outbox/apps/app-view.ts';
 const READER = 'extensions/outbox/reading/outbox-reader.ts';
+const INTAKE = 'extensions/outbox/reading/rumor-intake.ts';
 const WRITER = 'extensions/outbox/writing/app-writer.ts';
 const CURSOR = 'runtime/exchange/outbox-cursor.ts';
 
@@ -90,5 +91,96 @@ export const OUTBOX_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'A reader who waits for a large line has no sign of it.',
     rows: ['bytes'],
     changes: [[VIEW, 'heldUp > 0', 'false']],
+  },
+  'taken-back-stays-confirmed': {
+    fault: 'A line that the outbox has taken back counts as confirmed, although it is still owed.',
+    rows: ['refusedInvite'],
+    changes: [[APP, 'exchange.unconfirmed.reopen(pal)', NOTHING]],
+  },
+  'exception-is-consent': {
+    fault: 'An exception of `onWatch` counts as an empty answer, so the friend never gets the history.',
+    rows: ['onWatch=throws', 'byContent'],
+    changes: [[APP, "error === undefined ? 'refused' : 'thrown'", "error === undefined ? 'refused' : 'accepted'"]],
+  },
+  'close-asks-nobody': {
+    fault: 'A node that closes does not ask `onWatch` about the friends whom it has refused.',
+    rows: ['approveAndQuit'],
+    changes: [[WRITER, 'this.#refusedMs.clear()', NOTHING]],
+  },
+  'close-asks-in-each-round': {
+    fault: 'Each round of a close asks a refusing `onWatch` again, which makes the next round due.',
+    rows: ['onWatch=refuses'],
+    changes: [[WRITER, '!this.#isClosing', 'true']],
+  },
+  'link-refusal-keeps-consent': {
+    fault: 'A friend whom `onWatch` has refused on a link goes on getting lines through the outbox.',
+    rows: ['verdict=refuses'],
+    changes: [[VIEW, 'this.#port.writer()?.refused(pal)', NOTHING]],
+  },
+  'link-exception-ends-consent': {
+    fault: "An exception of `onWatch` on a link holds up an accepted friend's lines.",
+    rows: ['verdict=throws'],
+    changes: [
+      [
+        'runtime/host/host.ts',
+        'running.failedWatches.add(subscriber.peer)',
+        '[running.failedWatches.add(subscriber.peer), running.rumors?.outbox?.refused(subscriber.peer)]',
+      ],
+    ],
+  },
+  'script-leaves-quietly': {
+    fault: 'A script that closes its app before its node sends nothing, and prints nothing.',
+    rows: ['script'],
+    changes: [[VIEW, 'this.#port.writer()?.isBehind === true', 'false']],
+  },
+  'apps-share-a-pass': {
+    fault: "One app's slow handler holds up the reading of all apps.",
+    rows: ['stuck'],
+    changes: [[READER, 'void this.#readFor(app, due)', 'await this.#readFor(app, due)']],
+  },
+  'status-misses-longer-reach': {
+    fault: "The status allows closing just before a longer reach rewinds the outbox's cursor.",
+    rows: ['hearAll'],
+    changes: [[VIEW, 'this.#app.isExtending', 'false']],
+  },
+  'gone-is-not-said': {
+    fault: 'A writer that has lost a large line lets its readers wait for it.',
+    rows: ['relayWiped', 'otherApp'],
+    changes: [[WRITER, 'this.#addAll(gone)', NOTHING]],
+  },
+  'gone-counted-twice': {
+    fault: 'A reader whose hour has passed counts a large line twice that its writer has lost.',
+    rows: ['relayWiped', 'otherApp'],
+    changes: [[INTAKE, 'gone.length > 0', 'gone.length > 0 && (await this.#takeRumors(source, entries))']],
+  },
+  'erased-outbox-holds-up': {
+    fault: 'A reader waits for a large line of an outbox that is erased.',
+    rows: ['relayWiped', 'outboxOff'],
+    changes: [[INTAKE, 'source.isErased === true', 'false']],
+  },
+  'unblock-drops-held-lines': {
+    fault: 'An unblock drops the lines that a large one holds up, without a count.',
+    rows: ['relayWiped', 'changeClosed'],
+    changes: [[READER, 'app.lacks(id)', 'false']],
+  },
+  'refused-friend-is-proxy': {
+    fault: 'A friend whom `onWatch` refuses gets lines as their proxy.',
+    rows: ['pass', 'onWatch=refuses'],
+    changes: [['extensions/outbox/mailbox/stem-surveyor.ts', 'accepted?.has(pal) !== false', 'true']],
+  },
+  'unblock-delivers-stems': {
+    fault: 'An unblock delivers the lines that the friend has passed during the block.',
+    rows: ['pass', 'block'],
+    changes: [[READER, 'this.#skipStems(app, peer)', NOTHING]],
+  },
+  'loss-counted-twice': {
+    fault: "A line that both the outbox and a friend's backlog have lost is counted twice.",
+    rows: ['relayOff', 'otherApp'],
+    changes: [[CURSOR, 'this.#own.losses.unsent.lost', '0']],
+  },
+  'addressed-loss-counted-twice': {
+    fault: 'An addressed line that the outbox has lost before taking it is counted twice.',
+    rows: ['relayOff', 'otherApp', 'addressed'],
+    changes: [[CURSOR, 'pal.losses.unsent.unlisted', '0']],
   },
 };

@@ -194,6 +194,14 @@ const apart = (settings: History['settings'], ...steps: readonly Step[]): Histor
   steps,
 });
 
+export const STEMS = apart(
+  { core: true, asleep: true, pass: 'stem', onWatchOfAnn: 'refuses' },
+  { do: 'changeClosed', by: 'Bob', whom: 'Cat', change: 'blocked' },
+  { do: 'say', by: 'Ann' },
+  alone('Cat', { do: 'say' }),
+  { do: 'block', by: 'Bob', whom: 'Cat', hasty: true },
+);
+
 export const OUTBOX_STORIES: Readonly<Record<string, History>> = {
   'an invite is redeemed through the mailbox': apart(
     { neverMet: true },
@@ -226,6 +234,7 @@ export const OUTBOX_STORIES: Readonly<Record<string, History>> = {
     { do: 'approve', by: 'Ann' },
     alone('Bob'),
   ),
+  'lines wait for a proxy whom one author refuses, and who has blocked the other': STEMS,
 };
 
 /** @param counts those of the story without a fault */

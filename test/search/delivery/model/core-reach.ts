@@ -59,7 +59,21 @@ export function isOffered(ledger: Ledger, message: Message, reader: Phone): bool
     [...by.policies(tick, message.leftAt), by.policy].every(({ hops }) => hops > 0) &&
     admits(by.policy, 'tell', reader.person, message) &&
     admits(reader.policy, 'hear', by.person, message) &&
-    tieOf(reader, by, reader.policy, reader.startedAt, Infinity)?.name.endsWith('-up') === true
+    (tieOf(reader, by, reader.policy, reader.startedAt, Infinity)?.name.endsWith('-up') === true ||
+      isGreetedLater(ledger, message, reader))
+  );
+}
+
+/** An outbox asks `onWatch` about a friend whom a wider `tell` admits. */
+function isGreetedLater({ settings }: Ledger, line: Message, reader: Phone): boolean {
+  const { by, tick, leftAt } = line;
+  const isFriend = (one: Phone, other: Phone): boolean =>
+    wasDurable(one, 0) && one.policies(tick).every(({ mutuals }) => mutuals?.includes(other) === true);
+  return (
+    !settings.noOutbox &&
+    isFriend(by, reader) &&
+    isFriend(reader, by) &&
+    by.policies(tick, leftAt).every((one) => one.tell !== by.policy.tell && !admits(one, 'tell', reader.person, line))
   );
 }
 

@@ -1,6 +1,7 @@
 /** The promises that hold in the end. A duty is one message at one reader: it is kept, excused by name, or broken. */
 import { DAY, HOUR, itemLifeOf, MINUTE, SECOND } from '../history.ts';
 import { setupOf } from '../tables/core.ts';
+import { MIN_APART_BYTES } from './circumstances.ts';
 import { isDueByOrder, isOffered, promisedWays, wasDurable } from './core-reach.ts';
 import { excuseFor } from './excuses.ts';
 import type { Duty } from './gaps.ts';
@@ -147,7 +148,7 @@ function coreArrival(ledger: Ledger, reader: Phone, message: Message): Claim | u
   const mayBeVoid =
     ledger.settings.pass !== undefined &&
     reader.reports.some(({ name, tick }) => name === 'store-failed' && tick > message.tick && tick < (hadAt ?? 0));
-  if (hadAt !== undefined && !mayBeVoid && wasDurable(reader, message.tick))
+  if (hadAt !== undefined && !mayBeVoid && !mayBeHeldUp(ledger, reader, hadAt) && wasDurable(reader, message.tick))
     return { ...claim, ways: [[reader.person]], source: 'disk' };
   if (isOffered(ledger, message, reader))
     return { ...claim, ways: [[message.by.person, reader.person]], source: 'answer' };
@@ -155,6 +156,13 @@ function coreArrival(ledger: Ledger, reader: Phone, message: Message): Claim | u
     return { ...claim, ways: [[message.by.person, reader.person]], source: 'order' };
   const ways = promisedWays(ledger, message, reader);
   return ways.length > 0 ? { ...claim, ways } : undefined;
+}
+
+/** A line behind a large one that the relay has lost is on the reader's disk, but not yet in its log. */
+function mayBeHeldUp({ settings, messages, relayChangedAt }: Ledger, reader: Phone, hadAt: number): boolean {
+  const isAbsent = ({ bytes = 0, tick, holders }: Message): boolean =>
+    bytes >= MIN_APART_BYTES && tick < Math.min(hadAt, relayChangedAt) && (holders.get(reader) ?? Infinity) > hadAt;
+  return !settings.noOutbox && messages.some(isAbsent);
 }
 
 /** An event, or a line that `outgoing` delays, is published or reported, unless the process dies first. */

@@ -65,6 +65,14 @@ interface Crash {
   readonly delayed: readonly Message[];
 }
 
+interface HeldUp {
+  readonly tick: number;
+  readonly count: number;
+  /** Whom the device heard then, and how many messages its handler had got. */
+  readonly heard: readonly Phone[];
+  readonly handled: number;
+}
+
 interface Meeting {
   readonly tick: number;
   readonly atMs?: number;
@@ -103,6 +111,14 @@ export class Phone {
   hasApproved = false;
   /** When the outbox last took lines back while the app was closed, which counts the losses at its next start. */
   changedClosedAt = 0;
+  /** When a script last erased its outbox at working relays. */
+  erasedAt = 0;
+  /** When its process last ended. */
+  stoppedAt = 0;
+  /** Set while its status has `heldUp`. */
+  heldUp: HeldUp | undefined;
+  /** How many messages its handler had got when its node last started. */
+  handledAtStart = 0;
   screen: Screen = { items: [], replies: [], entries: [], status: { unconfirmed: 0 } };
   readonly reports: Report[] = [];
   /** When it said, at working relays, that the tab can be closed. */

@@ -24,6 +24,7 @@ export function checkDelivery(
   if (isSigned(ledger.settings) && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))
     ledger.broke('audience', `${text}, despite a block`);
   if (ledger.settings.core && src && reader !== by) ledger.arrivals.push({ reader, message, tick: ledger.tick(), src });
+  if (src && isSkipped(ledger, reader, message, src)) ledger.broke('audience', `${text}, from during a block`);
   if (reader.handled.has(message)) return;
   const later = src && overtaker(reader, message, src);
   const isTold = (): boolean => reader.reported(['missed', 'lagged'], tick) > 0;
@@ -40,6 +41,22 @@ export function checkDelivery(
     else ledger.afterStep.push(() => isTold() || ledger.broke('order', lapse.text));
   }
   reader.handled.set(message, src);
+}
+
+/** In the core, an unblock skips all that the friend has left at a working relay during the block. */
+function isSkipped({ settings, choices, relayChangedAt }: Ledger, reader: Phone, line: Message, src: Phone): boolean {
+  const last = choices.findLast(({ by, whom, list }) => by === reader && whom === src.person && list === 'blocked');
+  const hadAt = line.holders.get(src);
+  return (
+    settings.core === true &&
+    relayChangedAt === 0 &&
+    last?.isOn === false &&
+    hadAt !== undefined &&
+    src.startedAt < src.stoppedAt &&
+    src.stoppedAt < last.tick &&
+    (line.holders.get(reader) ?? 0) > last.tick &&
+    reader.policies(hadAt, last.tick).every(({ blocked }) => blocked.includes(src))
+  );
 }
 
 /**

@@ -1,12 +1,13 @@
 /** Holds the event `stranded` to its word: it counts what an author's device gives up, and prints no false alarm. */
 import { isQuietStranded } from '../../../../src/base/stranded-event.ts';
 import { SECOND, type Person } from '../history.ts';
-import { wasDurable } from './core-reach.ts';
+import { refuses, wasDurable } from './core-reach.ts';
 import type { Duty } from './gaps.ts';
 import type { Choice, Ledger, Message } from './ledger.ts';
 import type { Phone, Policy, Report } from './phone.ts';
 import { admits, type Way } from './reach.ts';
 import { reportsAbout } from './reports.ts';
+import { mayBeFor } from './waiting-lines.ts';
 
 /** The audit sees no stem, and a device can report only while it has its disk. */
 export const isAudited = ({ ledger, message: { by, tick } }: Duty): boolean =>
@@ -47,10 +48,18 @@ function awaitsAnswer({ ledger, message }: Duty, friend: Person): boolean {
 export const isStranded = ({ message }: Duty, [, friend]: Way, after: number): boolean =>
   message.by.reports.some(({ name, tick, peer }) => name === 'stranded' && tick > after && peer?.person === friend);
 
-/** In the core, an own line that nobody has is unconfirmed or stranded, whatever kind of reader it has missed. */
-export function checkCounted(ledger: Ledger, author: Phone): void {
+/**
+ * In the core, an own line that nobody has is unconfirmed or stranded, whatever kind of reader it has missed, unless
+ * the outbox can have it for somebody.
+ * @param refuser has refused the author's invite, and the author has read that
+ */
+export function checkCounted(ledger: Ledger, author: Phone, refuser?: Phone): void {
   const { settings, phones, port } = ledger;
-  if (settings.pass || !settings.noOutbox || author.screen.status.unconfirmed > 0) return;
+  if (settings.pass || author.screen.status.unconfirmed > 0) return;
+  // An inviter is admitted ahead of the answer.
+  const policy = { ...author.policy, mutuals: author.policy.friends.filter((one) => one !== refuser) };
+  const mayRead = (line: Message, one: Phone): boolean =>
+    mayBeFor(line, one) && admits(policy, 'tell', one.person, line) && !refuses(ledger, author, one);
   // Some codes come once in a run. A reader can acknowledge a line, and keep nothing of it.
   const isCounted = ({ tick }: Message): boolean =>
     author.reports.some(
@@ -67,6 +76,7 @@ export function checkCounted(ledger: Ledger, author: Phone): void {
       line.atMs < port.nowMs() - 2 * SECOND &&
       author.policies(line.tick).every(({ hops }) => hops > 0) &&
       !phones.some((phone) => mayBeDropped(line, phone)) &&
+      (settings.noOutbox ?? !phones.some((phone) => mayRead(line, phone))) &&
       !isCounted(line),
   );
   if (lost) ledger.broke('accounted', `Nobody has ${lost.name}, which is neither unconfirmed nor stranded`);

@@ -23,6 +23,65 @@ const refusing = (lead: Person): History['settings'] => ({
   [`formOf${lead}`]: 'offering',
 });
 
+export const SMALL_WINDOW = { maxPayloadWindowBytes: 65_536 } as const;
+/** It ends in a close, since a crash would leave the counts of losses inexact. */
+const comes = (by: Person, step?: Partial<Step>): Step => ({ do: 'visit', by, ...step });
+const largeAndSmall = (by: Person): readonly Step[] => [
+  comes(by, { do: 'say', bytes: 7_000 }),
+  comes(by, { do: 'say' }),
+];
+const truncates = (by: Person): Step => ({ do: 'otherApp', by, kiB: 300 });
+const WIPE: Step = { do: 'relayWiped', by: 'Ann' };
+
+/** The relay loses Ann's large line, which Bob has forwarded, so her small one waits at Cat. */
+export const holdingUp = (...atBob: readonly Step[]): readonly Step[] => [
+  comes('Cat'),
+  ...largeAndSmall('Ann'),
+  comes('Bob'),
+  ...atBob,
+  WIPE,
+  comes('Bob'),
+  comes('Cat'),
+];
+/** Bob says that he has lost it too, and Cat reads that once her hour is over. */
+export const GONE_LATE = [
+  ...holdingUp(truncates('Bob')),
+  comes('Bob'),
+  { do: 'wait', by: 'Cat' },
+  comes('Cat'),
+] as const;
+/** Both the author's journal and the relay lose a large line. */
+export const losingBody = (by: Person, whom: Person): readonly Step[] => [
+  comes(whom),
+  ...largeAndSmall(by),
+  truncates(by),
+  WIPE,
+  comes(by),
+  comes(whom),
+];
+/** The journal drops lines that the outbox has yet to take. */
+export const losingUntaken = (by: Person, whom: Person): readonly Step[] => [
+  comes(whom),
+  { do: 'relayOff', by },
+  comes(by, { do: 'say', bytes: 7_000, count: 6 }),
+  truncates(by),
+  { do: 'relayOff', by },
+  comes(by),
+  comes(whom),
+];
+/** Cat has Ann's line through Bob, and then reads it in Ann's outbox, with a hop left. */
+export const longerReach = (delayMs: number): ReturnType<Scene> => ({
+  settings: { graph: 'triangle', hearOfCat: 'work' },
+  steps: [comes('Cat'), comes('Ann', { do: 'say' }), comes('Bob'), { do: 'hearAll', by: 'Cat', delayMs }],
+});
+/** The friend is admitted while away, so the outbox is the first to ask `onWatch`. */
+export const admittingLate = (by: Person, whom: Person): readonly Step[] => [
+  comes(whom),
+  comes(by, { do: 'tell', whos: whom === 'Cat' ? 'family' : 'work' }),
+  comes(by, { do: 'say' }),
+  comes(by, { do: 'tell', whos: 'mutuals' }),
+];
+
 export const OUTBOX_SCENES: readonly Scene[] = [
   ...(['blocked', 'friends', 'family'] as const).map((change): Scene => (by, whom) => ({
     steps: [...waiting(by, whom), { do: 'changeClosed', by, whom, change, andBack: true }],
@@ -53,5 +112,30 @@ export const OUTBOX_SCENES: readonly Scene[] = [
   }),
   ...(['relayOff', 'relayWiped', 'relayFull'] as const).map((fault): Scene => (by, whom) => ({
     steps: [...waiting(by, whom, { bytes: 2_000 }), { do: fault, by }, alone(by), alone(whom)],
+  })),
+  () => ({ steps: [alone('Ann', { do: 'block', whom: 'Bob' }), { do: 'refusedInvite', by: 'Ann' }] }),
+  (by, whom) => ({
+    settings: refusing(by),
+    steps: [...waiting(by, whom), { do: 'approveAndQuit', by }, alone(whom)],
+  }),
+  ...(['refuses', 'throws'] as const).map((verdict): Scene => (by) => ({
+    settings: refusing(by),
+    steps: [{ do: 'secondVerdict', by, verdict }],
+  })),
+  (by, whom) => ({ settings: { ...refusing(by), [`onWatchOf${by}`]: 'throws' }, steps: admittingLate(by, whom) }),
+  (by, whom) => ({ steps: [{ do: 'script', by }, alone(whom)] }),
+  (by, whom) => ({
+    settings: { [`formOf${whom}`]: 'offering' },
+    steps: [{ do: 'stuck', by: whom, whom: by }],
+  }),
+  () => longerReach(0),
+  () => ({ steps: [...holdingUp(), { do: 'outboxOff', by: 'Bob' }, alone('Cat')] }),
+  () => ({
+    steps: [...holdingUp(), { do: 'changeClosed', by: 'Cat', whom: 'Bob', change: 'blocked', andBack: true }],
+  }),
+  () => ({ settings: SMALL_WINDOW, steps: GONE_LATE }),
+  ...[losingBody, losingUntaken].map((steps): Scene => (by, whom) => ({
+    settings: SMALL_WINDOW,
+    steps: steps(by, whom),
   })),
 ];

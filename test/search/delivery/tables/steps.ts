@@ -6,6 +6,7 @@ import { closeAtLine, crashLoop, quit, tick } from '../world/core-actions.ts';
 import * as devices from '../world/device-actions.ts';
 import type { Device } from '../world/device.ts';
 import { farewell } from '../world/farewell.ts';
+import * as lone from '../world/lone-visits.ts';
 import * as outbox from '../world/outbox-actions.ts';
 import * as messages from '../world/message-actions.ts';
 import type { Lie, Relay } from '../world/relay.ts';
@@ -43,6 +44,10 @@ export interface Args {
   readonly inHandler?: boolean;
   /** Each turn of the event loop takes this long during the step. */
   readonly turnMs?: number;
+  /** What `onWatch` does at a friend whom it has accepted. */
+  readonly verdict?: 'refuses' | 'throws';
+  /** Each message to the relay takes this much longer. */
+  readonly delayMs?: number;
   readonly days?: number;
   readonly kiB?: number;
   readonly version?: Version;
@@ -128,7 +133,8 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
 
 export type CoreStepName =
   | ('farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal')
-  | ('changeClosed' | 'outboxOff' | 'refusedInvite' | 'approve' | 'closeInUpload');
+  | ('changeClosed' | 'outboxOff' | 'refusedInvite' | 'approve' | 'closeInUpload')
+  | ('approveAndQuit' | 'script' | 'secondVerdict' | 'stuck' | 'hearAll');
 
 /** With the steps that only `--core` and `--outbox` draw. */
 export const KINDS: Readonly<Record<Step['do'], Kind>> = {
@@ -144,4 +150,9 @@ export const KINDS: Readonly<Record<Step['do'], Kind>> = {
   refusedInvite: { needs: 'nothing', run: outbox.refusedInvite },
   approve: { needs: 'call', run: outbox.approve },
   closeInUpload: { needs: 'call', run: outbox.closeInUpload },
+  approveAndQuit: { needs: 'nothing', run: lone.approveAndQuit },
+  script: { needs: 'nothing', run: lone.script },
+  secondVerdict: { needs: 'nothing', run: lone.secondVerdict },
+  stuck: { needs: 'nothing', run: lone.stuck },
+  hearAll: { needs: 'nothing', run: lone.hearAll },
 };

@@ -52,6 +52,9 @@ interface Event {
 const linesIn = (value: unknown): readonly number[] =>
   Array.isArray(value) ? value.map((one) => numberOf(one?.data?.text ?? '')) : [];
 
+export const allowsClosing = ({ unconfirmed, isSyncing, isKeeperAway, isKeeperFull }: App['status']): boolean =>
+  unconfirmed === 0 && !isSyncing && !isKeeperAway && !isKeeperFull;
+
 export class Device extends Computer {
   /** What the model knows of it. */
   readonly phone: Phone;
@@ -117,8 +120,7 @@ export class Device extends Computer {
 
   /** Its page says "You can close this tab". */
   get mayClose(): boolean {
-    const { unconfirmed, isSyncing, isKeeperAway, isKeeperFull } = this.app.status;
-    return unconfirmed === 0 && !isSyncing && !isKeeperAway && !isKeeperFull;
+    return allowsClosing(this.app.status);
   }
 
   get isServed(): boolean {
@@ -154,6 +156,7 @@ export class Device extends Computer {
     this.#dropped.clear();
     this.#isClosing = false;
     this.phone.starts.push(ledger.tick());
+    this.phone.handledAtStart = this.phone.handled.size;
     this.disk.onFailure = () => noteCells(this, 'a failed write');
     this.disk.onWrite = (value) => {
       for (const number of numbersIn(value)) {
@@ -240,6 +243,7 @@ export class Device extends Computer {
 
   override kill(): void {
     if (!this.#isClosing) this.#noteCrash(false);
+    if (this.process !== undefined) this.phone.stoppedAt = this.world.ledger.tick();
     this.#app = undefined;
     this.list = undefined;
     this.target = undefined;

@@ -1,6 +1,7 @@
 /** The steps at the seam between the core and the outbox, which act while the app is closed or nobody answers. */
 import { machine } from '../../machine/machine.ts';
 import { SECOND, type Step } from '../history.ts';
+import { checkCounted } from '../model/stranded.ts';
 import { startLines } from './core-lines.ts';
 import type { Device } from './device.ts';
 import { block, label, part } from './trust-actions.ts';
@@ -20,12 +21,14 @@ export async function changeClosed(device: Device, step: Step): Promise<unknown>
 
 /** A script starts the node without `outbox`, which erases it. */
 export async function outboxOff(device: Device): Promise<void> {
+  const { world, phone } = device;
   await device.stop();
-  device.phone.changedClosedAt = device.world.ledger.tick();
+  phone.changedClosedAt = world.ledger.tick();
   await device.start({ outbox: false });
   await machine.time.pass(STAY_MS);
   await device.stop();
-  device.world.ledger.relayChanged();
+  world.ledger.relayChanged();
+  if (world.relays.every(({ isGood }) => isGood)) phone.erasedAt = world.ledger.relayChangedAt;
 }
 
 /** The user adds a stranger by id, tries an invite that has ended, and writes. The stranger adds the user later. */
@@ -37,7 +40,7 @@ export async function refusedInvite(guest: Device): Promise<unknown> {
     ledger.choices.some(({ by, whom }) => [phone, other].includes(by) && [phone.person, other.person].includes(whom));
   const inviter = world.devices.find((one) => !isKnown(one));
   if (inviter === undefined) return false;
-  async function visit(device: Device, work?: () => Promise<unknown>): Promise<void> {
+  async function visit(device: Device, work?: () => unknown): Promise<void> {
     await world.stopAll();
     await device.open();
     await machine.time.pass(STAY_MS / 2);
@@ -63,7 +66,10 @@ export async function refusedInvite(guest: Device): Promise<unknown> {
     await startLines(guest, {}, 2)();
   });
   await visit(inviter);
-  await visit(guest);
+  await visit(guest, () => {
+    guest.look();
+    if (world.relays.every(({ isGood }) => isGood)) checkCounted(ledger, phone, inviter.phone);
+  });
   return visit(inviter, () => add(inviter, guest));
 }
 

@@ -2,6 +2,7 @@
 import { machine } from '../../machine/machine.ts';
 import { DAY, type Step } from '../history.ts';
 import { checkCaughtUp } from '../model/duties.ts';
+import { checkHeldUp, checkMissed } from '../model/reader-counts.ts';
 import { KINDS } from '../tables/steps.ts';
 import { startLines } from './core-lines.ts';
 import type { Device } from './device.ts';
@@ -107,7 +108,10 @@ async function act(device: Device, step: Step): Promise<void> {
 export async function stay(device: Device, ms: number = STAY_MS): Promise<void> {
   await machine.time.pass(ms);
   await checkStreams(device);
-  if (noteStatus(device) && device.version === 'whole') checkCaughtUp(device.world.ledger, device.phone);
+  const { world, phone, version } = device;
+  if (!noteStatus(device)) return;
+  if (version === 'whole') checkCaughtUp(world.ledger, phone);
+  if (world.settings.core) for (const check of [checkMissed, checkHeldUp]) check(world.ledger, phone);
 }
 
 /** @returns whether the device says that it has nothing left to do at its relays */
