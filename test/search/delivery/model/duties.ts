@@ -47,6 +47,7 @@ export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
     if (
       !hadAt ||
       kind === 'item' ||
+      waitsForApp(ledger, reader, claim.message) ||
       lacksAnswer(ledger, sender, reader, claim.since) ||
       !sender.policies(claim.since.tick).every(({ friends }) => friends.includes(reader))
     )
@@ -55,7 +56,8 @@ export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
     const due =
       claim.source === 'answer' ? { ways: promisedWays(ledger, claim.message, reader), source: undefined } : {};
     const ways = (due.ways ?? claim.ways).filter((way) => way.at(-2) === sender.person);
-    return ways.length > 0 && sender.syncs.some((at) => at > Math.max(hadAt, ledger.relayChangedAt))
+    return ways.length > 0 &&
+      sender.syncs.some((at) => at > Math.max(hadAt, ledger.relayChangedAt, sender.changedClosedAt))
       ? { ...claim, ...due, ways, sender }
       : [];
   });
@@ -66,6 +68,10 @@ export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
     if (result !== 'kept') judgeLapse(ledger, lapse, result === 'broken' ? undefined : result);
   }
 }
+
+/** In the core, a line in the reader's log has arrived, although a listener may come later. */
+const waitsForApp = ({ settings }: Ledger, reader: Phone, { holders }: Message): boolean =>
+  settings.core === true && holders.has(reader) && reader.screen.status.heldUp === undefined;
 
 /** `tell` admits a friend's new device only after that device's answer, so a line waits for the sender's next visit. */
 function lacksAnswer({ beganAt, choices }: Ledger, sender: Phone, reader: Phone, { tick }: Message): boolean {

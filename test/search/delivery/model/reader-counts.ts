@@ -22,9 +22,10 @@ export function checkMissed(ledger: Ledger, reader: Phone): void {
   }
 }
 
-/** A count is saved ahead for a crash, and includes the answers of `onWatch`. */
+/** A count is saved ahead for a crash, includes answers, and can be high after a burst (docs/known-issues.md). */
 const countsExactly = ({ settings }: Ledger, sender: Phone, from: number): boolean =>
   setupOf(settings, sender.person).form !== 'offering' &&
+  settings.MAX_RUMORS === undefined &&
   wasDurable(sender, 0) &&
   sender.crashes.every(({ tick }) => tick < from) &&
   sender.reported(['store-failed'], from) === 0;

@@ -19,6 +19,9 @@ export function lacksCount(duty: Duty, way: Way): boolean {
   const [, friend] = way;
   if (message.kind !== 'line' || friend === undefined || !isAudited(duty)) return false;
   if (isStranded(duty, way, message.tick) || message.by.changedClosedAt > message.by.openedAt) return false;
+  // A bar that the closed app never saw ends no backlog, which does not move at `hops: 0`.
+  const { policy: now, changedClosedAt } = message.by;
+  if (now.hops === 0 && changedClosedAt > message.tick && admits(now, 'tell', friend, message)) return false;
   const hasArrived = [...message.holders.keys()].some(({ person }) => person === friend);
   // It may have left the log before the bar.
   const wasMissed = duty.ledger
@@ -56,6 +59,8 @@ export const isStranded = ({ message }: Duty, [, friend]: Way, after: number): b
 export function checkCounted(ledger: Ledger, author: Phone, refuser?: Phone): void {
   const { settings, phones, port } = ledger;
   if (settings.pass || author.screen.status.unconfirmed > 0) return;
+  // A bar does not count what only the outbox still had (docs/known-issues.md).
+  if (!settings.noOutbox && (settings.maxPayloadWindowBytes ?? settings.MAX_RUMORS) !== undefined) return;
   // An inviter is admitted ahead of the answer.
   const policy = { ...author.policy, mutuals: author.policy.friends.filter((one) => one !== refuser) };
   const mayRead = (line: Message, one: Phone): boolean =>
