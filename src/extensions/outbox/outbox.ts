@@ -452,6 +452,7 @@ export class Outbox implements HostOutbox {
     for (const { app } of this.#attached.values()) app.scheduleTurn();
     const isConnecting = this.#links.has('connecting') && (this.#sessions.length === 0 || this.#links.isAwaiting);
     if (this.#onFlushed === undefined || this.#rounds.isRunning || this.#rounds.isDue || isConnecting) return;
+    if (this.#rounds.awaitsAgent) return;
     const done = this.#onFlushed;
     this.#onFlushed = undefined;
     done();

@@ -1,6 +1,6 @@
 /** The core's rules hold through an outbox. The relay, the earlier runs and all who have not updated run 0.11. */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { refuse, type GossipStatus } from '../../../src/index.ts';
+import { refuse, type Effect, type GossipStatus } from '../../../src/index.ts';
 import { GESTURE } from '../../../src/pals/messages.ts';
 import { Host } from '../../../src/runtime/host/host.ts';
 import { next } from '../../support/nodes.ts';
@@ -100,6 +100,37 @@ describe('the log decides whom a message is owed', () => {
     await village.visits(ann, bob);
     expect(bob.heard.length).toBeLessThan(100);
     expect(countOf(ann.losses, 'stranded unacknowledged')).toBe(100 - bob.heard.length);
+  });
+
+  const ENDS = {
+    'a block': (ann: Villager, bob: Villager) => ann.node.pals.block(bob.id),
+    '`part`': (ann: Villager, bob: Villager) => ann.node.pals.part(bob.id),
+    'a narrower `tell`': (ann: Villager) => ann.app.configure({ tell: { label: 'close' } }),
+  };
+
+  test.each(Object.entries(ENDS))('%s counts each line once, also those that only the outbox had', async (_, end) => {
+    const { village, ann, bob } = await Village.of('ann-bob');
+    await village.updateRelay();
+    ann.update(SMALL_LOG);
+    await village.visit(ann, () => overflow(village, ann));
+    await village.visit(ann, () => end(ann, bob));
+    await village.visit(ann);
+    expect(countOf(ann.losses, 'stranded')).toBe(100);
+  });
+
+  test('a block while the app is closed counts the dropped lines, except those that a link has brought', async () => {
+    const { village, ann, bob } = await Village.of('ann-bob');
+    await village.updateRelay();
+    ann.update(SMALL_LOG);
+    await village.come(bob);
+    await village.visit(ann, () => ann.say('arrived'));
+    await village.leave(bob);
+    await village.visit(ann, () => ann.say(large('photo', 65_000), 'after'));
+    await village.visit(ann, () => overflow(village, ann), OTHER_APP);
+    await village.visit(ann, () => ann.node.pals.block(bob.id), OTHER_APP);
+    ann.events.length = 0;
+    await village.visits(ann, ann);
+    expect([bob.heard, ann.losses]).toEqual([['arrived'], ['stranded blocked 2']]);
   });
 
   test('a friend who answers late is told of the lines that the log has dropped', async () => {
@@ -287,6 +318,63 @@ describe('`onWatch`', () => {
     await village.leave(ann);
     await village.visit(bob);
     expect([calls, bob.heard]).toEqual([2, ['history', 'a']]);
+  });
+});
+
+describe('an agent that is slow to give first answers', () => {
+  /** Ann's `onWatch` is due for Bob, behind a handler that hangs at Cat's line. */
+  async function hanging() {
+    const scene = await Village.of('ann-bob ann-cat');
+    const { village, ann, bob, cat } = scene;
+    let open = (): void => undefined;
+    const database = new Promise<void>((resolve) => (open = resolve));
+    let isMember = false;
+    ann.update({ onWatch: (peer, answer) => (peer !== bob.id || isMember ? answer('history') : refuse('not yet')) });
+    await village.visit(ann, () => ann.say('first'));
+    await village.visit(cat, () => cat.say('hangs'));
+    await village.come(ann, { handle: () => database });
+    isMember = true;
+    await village.pass(16_000);
+    return { ...scene, open };
+  }
+
+  test('holds up no upload of another app, and its own lines still follow its first answers', async () => {
+    const { village, ann, bob, open } = await hanging();
+    const slow = ann.app;
+    const other = await village.until(ann.run({ ...OTHER_APP, onWatch: () => [] }));
+    await village.until(ann.say('other'));
+    await village.pass(6_000);
+    expect([mayClose(other.status), mayClose(slow.status)]).toEqual([true, false]);
+    open();
+    await village.until(next(slow.status$, mayClose));
+    await village.leave(ann);
+    await village.visit(bob, undefined, OTHER_APP);
+    await village.visit(bob);
+    expect(bob.heard).toEqual(['other', 'history', 'first']);
+  });
+
+  test('is asked once for each friend, however long it takes', async () => {
+    const { village, ann, bob, cat } = await Village.of('ann-bob ann-cat');
+    let calls = 0;
+    ann.update({
+      onWatch(_peer, answer) {
+        calls += 1;
+        return new Promise<Effect>((resolve) => village.clock.after(5_000, () => resolve(answer('history'))));
+      },
+    });
+    await village.visit(ann, () => next(ann.app.status$, mayClose));
+    await village.visits(bob, cat);
+    expect([calls, bob.heard, cat.heard]).toEqual([2, ['history'], ['history']]);
+  });
+
+  test('is awaited by a node that closes', async () => {
+    const { village, ann, bob, open } = await hanging();
+    const closing = ann.node.close();
+    await village.step(200);
+    open();
+    await village.until(closing);
+    await village.visit(bob);
+    expect(bob.heard).toEqual(['history', 'first']);
   });
 });
 

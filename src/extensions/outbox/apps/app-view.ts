@@ -168,6 +168,7 @@ export class AppView implements AppOutbox {
     const { uploads, rounds, records } = this.#port;
     const half = id.slice(0, 2 * HALF_ID_BYTES);
     this.#port.writer()?.late.retract(half);
+    this.#app.question?.retract(half);
     records.notices.delete(half);
     uploads.retract(half, rounds.isRunning);
     records.write();
@@ -249,7 +250,7 @@ export class AppView implements AppOutbox {
     if (![...records.chains.values()].every(isMirrored) || redemptions.hasUnposted) return true;
     const writer = this.#port.writer();
     if (writer !== undefined && (writer.hasCutShort || writer.awaitsVerdict)) return true;
-    return this.#isDue || this.#app.isExtending || this.#app.isRecovering;
+    return this.#isDue || this.#app.question !== undefined || this.#app.isExtending || this.#app.isRecovering;
   }
 
   get #hindrance(): WhyNot {

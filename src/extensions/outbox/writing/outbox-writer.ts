@@ -84,6 +84,11 @@ export class OutboxWriter {
     return this.#dueSinceMs !== undefined;
   }
 
+  /** Whether a round will follow the verdict of a slow agent. */
+  get awaitsAgent(): boolean {
+    return this.#port.sessions().length > 0 && this.#port.apps().some(({ app }) => app.question !== undefined);
+  }
+
   /** @param areStandingDue gestures, names, device lists, requests or introductions may have changed */
   request(areStandingDue = false): void {
     this.#areStandingDue ||= areStandingDue;
@@ -152,6 +157,7 @@ export class OutboxWriter {
     const { clock } = this.#port;
     for (const { nextAnswerMs, gathering } of sessions.length > 0 ? this.#port.apps() : [])
       for (const atMs of [nextAnswerMs, gathering.untilMs]) if (atMs > clock.now()) this.#alarm.set(atMs);
+    for (const { app } of this.#port.apps()) void app.question?.ended.then(() => this.request());
     const isDue = this.#dueSinceMs !== undefined || outcomes.includes('more');
     this.#dueSinceMs = undefined;
     if (isDue) this.request();
