@@ -32,6 +32,13 @@ const REACH = longerReach(0);
 export const OUTBOX_FINDINGS = {
   'take-back-is-final': found('closing', {}, SAYS, BLOCKS),
   'take-back-uncounted': found('closing', { MAX_RUMORS: 64 }, ...overflowing('Ann'), BLOCKS),
+  'bar-forgets-outbox': found(
+    'accounted',
+    { maxPayloadWindowBytes: 65_536 },
+    alone('Ann', { do: 'say', bytes: 7_000 }),
+    { do: 'otherApp', by: 'Ann', kiB: 300 },
+    { do: 'block', by: 'Ann', whom: 'Bob' },
+  ),
   'bypassed-loss-uncounted': found('closing', { ...REFUSES, MAX_RUMORS: 64 }, OVERFLOWS, SAYS),
   'new-outbox-skips-old': found('closing', { outboxLater: true }, SAYS, { do: 'wait', by: 'Ann', days: 40 }),
   'drop-before-outbox-uncounted': found('closing', { outboxLater: true, MAX_RUMORS: 64 }, OVERFLOWS),
@@ -82,6 +89,7 @@ export const OUTBOX_FINDINGS = {
   'link-exception-ends-consent': found('closes', REFUSES, { do: 'secondVerdict', by: 'Ann', verdict: 'throws' }),
   'script-leaves-quietly': found('closing', {}, { do: 'script', by: 'Ann' }, alone('Bob')),
   'apps-share-a-pass': found('closes', {}, { do: 'stuck', by: 'Bob' }),
+  'round-waits-for-agent': found('closes', { onWatchOfBob: 'refuses' }, { do: 'stuck', by: 'Bob' }),
   'status-misses-longer-reach': found('closing', { ...FORWARDS, ...REACH.settings }, ...REACH.steps),
   'gone-is-not-said': found('closing', SMALL_WINDOW, ...losingBody('Ann', 'Bob')),
   'gone-counted-twice': found('accounted', { ...FORWARDS, ...SMALL_WINDOW }, ...GONE_LATE),

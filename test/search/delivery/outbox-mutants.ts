@@ -3,6 +3,7 @@ import type { Mutant } from './mutants.ts';
 
 const NOTHING = 'undefined';
 const APP = 'extensions/outbox/apps/attached-app.ts';
+const QUESTION = 'extensions/outbox/apps/watch-question.ts';
 const VIEW = 'extensions/outbox/apps/app-view.ts';
 const READER = 'extensions/outbox/reading/outbox-reader.ts';
 const INTAKE = 'extensions/outbox/reading/rumor-intake.ts';
@@ -19,6 +20,11 @@ export const OUTBOX_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Nobody counts a line that was taken back after it had left the log.',
     rows: ['changeClosed', 'MAX_RUMORS'],
     changes: [[APP, "this.report(strandedEvent('unacknowledged', count, id))", NOTHING]],
+  },
+  'bar-forgets-outbox': {
+    fault: 'The end of a backlog does not count the lines that only the outbox still had.',
+    rows: ['otherApp', 'block'],
+    changes: [['runtime/exchange/backlogs.ts', 'this.#fates.endingInOutbox(to)', NOTHING]],
   },
   'bypassed-loss-uncounted': {
     fault: 'A friend who is admitted late is not told of the lines that the log has dropped.',
@@ -49,7 +55,7 @@ export const OUTBOX_MUTANTS: Readonly<Record<string, Mutant>> = {
   'refusal-ignored': {
     fault: 'A friend whom `onWatch` refuses gets lines through the outbox.',
     rows: ['onWatch=refuses'],
-    changes: [[APP, 'refused !== undefined && this.answersWatches', 'false']],
+    changes: [[APP, "verdict !== 'accepted' && this.answersWatches", 'false']],
   },
   'refusal-is-final': {
     fault: 'The outbox asks `onWatch` about a refused friend only at the next start.',
@@ -100,7 +106,7 @@ export const OUTBOX_MUTANTS: Readonly<Record<string, Mutant>> = {
   'exception-is-consent': {
     fault: 'An exception of `onWatch` counts as an empty answer, so the friend never gets the history.',
     rows: ['onWatch=throws', 'byContent'],
-    changes: [[APP, "error === undefined ? 'refused' : 'thrown'", "error === undefined ? 'refused' : 'accepted'"]],
+    changes: [[QUESTION, "error === undefined ? 'refused' : 'thrown'", "error === undefined ? 'refused' : 'accepted'"]],
   },
   'close-asks-nobody': {
     fault: 'A node that closes does not ask `onWatch` about the friends whom it has refused.',
@@ -110,7 +116,10 @@ export const OUTBOX_MUTANTS: Readonly<Record<string, Mutant>> = {
   'close-asks-in-each-round': {
     fault: 'Each round of a close asks a refusing `onWatch` again, which makes the next round due.',
     rows: ['onWatch=refuses'],
-    changes: [[WRITER, '!this.#isClosing', 'true']],
+    changes: [
+      [WRITER, '!this.#isClosing', 'true'],
+      [WRITER, 'question?.isOpen === true', 'false'],
+    ],
   },
   'link-refusal-keeps-consent': {
     fault: 'A friend whom `onWatch` has refused on a link goes on getting lines through the outbox.',
@@ -137,6 +146,11 @@ export const OUTBOX_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: "One app's slow handler holds up the reading of all apps.",
     rows: ['stuck'],
     changes: [[READER, 'void this.#readFor(app, due)', 'await this.#readFor(app, due)']],
+  },
+  'round-waits-for-agent': {
+    fault: "One app's slow handler holds up the uploads of all apps once a friend's first answers are due.",
+    rows: ['stuck'],
+    changes: [[APP, 'question.wait(this.#port.clock)', 'question.ended']],
   },
   'status-misses-longer-reach': {
     fault: "The status allows closing just before a longer reach rewinds the outbox's cursor.",

@@ -17,15 +17,29 @@ export function checkMissed(ledger: Ledger, reader: Phone): void {
       .reduce((sum, { count }) => sum + count, 0);
     const isBrought = (line: Message): boolean => ofRun.get(line) === sender;
     const others = ledger.messages.filter((one) => one.holders.has(sender) && mayBeFor(one, reader) && !isBrought(one));
-    if (missed > others.length && countsExactly(ledger, sender, others[0]?.tick ?? 0))
-      ledger.broke('accounted', `${reader.name} misses ${missed} lines of ${sender.name}, of at most ${others.length}`);
+    const most = others.length + loggedAgain(sender).filter(isBrought).length;
+    if (missed > most && countsExactly(ledger, sender, others[0]?.tick ?? 0))
+      ledger.broke('accounted', `${reader.name} misses ${missed} lines of ${sender.name}, of at most ${most}`);
   }
 }
 
-/** A count is saved ahead for a crash, includes answers, and can be high after a burst (docs/known-issues.md). */
+/**
+ * The lines that a device's log has dropped unhandled, and that have come again. It has counted the drop, and cannot
+ * know them for the same. A handler gets lines in the log's order, so it got these after a line that came later.
+ */
+function loggedAgain(phone: Phone): readonly Message[] {
+  let newest = 0;
+  const overtaken = [...phone.handled.keys()].filter((line) => {
+    const hadAt = line.holders.get(phone) ?? newest;
+    newest = Math.max(newest, hadAt);
+    return hadAt < newest;
+  });
+  return overtaken.slice(0, phone.reported(['lagged'], 0));
+}
+
+/** A count is saved ahead for a crash, and includes the answers of `onWatch`. */
 const countsExactly = ({ settings }: Ledger, sender: Phone, from: number): boolean =>
   setupOf(settings, sender.person).form !== 'offering' &&
-  settings.MAX_RUMORS === undefined &&
   wasDurable(sender, 0) &&
   sender.crashes.every(({ tick }) => tick < from) &&
   sender.reported(['store-failed'], from) === 0;

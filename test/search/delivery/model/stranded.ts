@@ -6,7 +6,7 @@ import type { Duty } from './gaps.ts';
 import type { Choice, Ledger, Message } from './ledger.ts';
 import type { Phone, Policy, Report } from './phone.ts';
 import { admits, type Way } from './reach.ts';
-import { reportsAbout } from './reports.ts';
+import { isOneOf, reportsAbout } from './reports.ts';
 import { mayBeFor } from './waiting-lines.ts';
 
 /** The audit sees no stem, and a device can report only while it has its disk. */
@@ -53,14 +53,12 @@ export const isStranded = ({ message }: Duty, [, friend]: Way, after: number): b
 
 /**
  * In the core, an own line that nobody has is unconfirmed or stranded, whatever kind of reader it has missed, unless
- * the outbox can have it for somebody.
+ * the outbox can have it for somebody, or its reader has found it gone from there.
  * @param refuser has refused the author's invite, and the author has read that
  */
 export function checkCounted(ledger: Ledger, author: Phone, refuser?: Phone): void {
   const { settings, phones, port } = ledger;
   if (settings.pass || author.screen.status.unconfirmed > 0) return;
-  // A bar does not count what only the outbox still had (docs/known-issues.md).
-  if (!settings.noOutbox && (settings.maxPayloadWindowBytes ?? settings.MAX_RUMORS) !== undefined) return;
   // An inviter is admitted ahead of the answer.
   const policy = { ...author.policy, mutuals: author.policy.friends.filter((one) => one !== refuser) };
   const mayRead = (line: Message, one: Phone): boolean =>
@@ -72,7 +70,7 @@ export function checkCounted(ledger: Ledger, author: Phone, refuser?: Phone): vo
     );
   const mayBeDropped = (line: Message, phone: Phone): boolean =>
     !wasDurable(phone, line.tick) || phone.unaccepted.has(line) || phone.reported(['bad-rumor'], line.tick) > 0;
-  const lost = ledger.messages.find(
+  const [lost, ...others] = ledger.messages.filter(
     (line) =>
       line.by === author &&
       line.state === 'saved' &&
@@ -84,7 +82,13 @@ export function checkCounted(ledger: Ledger, author: Phone, refuser?: Phone): vo
       (settings.noOutbox ?? !phones.some((phone) => mayRead(line, phone))) &&
       !isCounted(line),
   );
-  if (lost) ledger.broke('accounted', `Nobody has ${lost.name}, which is neither unconfirmed nor stranded`);
+  if (lost === undefined) return;
+  const missed = phones
+    .flatMap(({ reports }) => reports)
+    .filter((one) => one.peer === author && one.tick > lost.tick && isOneOf(one, ['left-outbox', 'not-at-relay']))
+    .reduce((sum, { count }) => sum + count, 0);
+  if (missed <= others.length)
+    ledger.broke('accounted', `Nobody has ${lost.name}, which is neither unconfirmed nor stranded`);
 }
 
 /** The codes that were printed although all their lines have arrived, once for each device. */
