@@ -368,11 +368,17 @@ describe('an agent that is slow to give first answers', () => {
   });
 
   test('is awaited by a node that closes', async () => {
-    const { village, ann, bob, open } = await hanging();
-    const closing = ann.node.close();
-    await village.step(200);
-    open();
-    await village.until(closing);
+    const { village, ann, bob } = await Village.of('ann-bob');
+    let isMember = false;
+    const later = () => new Promise<void>((resolve) => village.clock.after(4_000, resolve));
+    ann.update({
+      node: { limits: { closeTimeoutMs: 10_000 } },
+      onWatch: (_peer, answer) => (isMember ? later().then(() => answer('history')) : refuse('not yet')),
+    });
+    await village.come(ann);
+    await village.until(ann.say('first'));
+    isMember = true;
+    await village.leave(ann);
     await village.visit(bob);
     expect(bob.heard).toEqual(['history', 'first']);
   });
