@@ -367,6 +367,27 @@ describe('an agent that is slow to give first answers', () => {
     expect([calls, bob.heard, cat.heard]).toEqual([2, ['history'], ['history']]);
   });
 
+  test('is asked again about a friend who was barred while it answered', async () => {
+    const { village, ann, bob } = await Village.of('ann-bob');
+    let history = 'before the block';
+    ann.update({
+      onWatch(_peer, answer) {
+        const effect = answer(history);
+        return new Promise<Effect>((resolve) => village.clock.after(20_000, () => resolve(effect)));
+      },
+    });
+    await village.come(ann);
+    await village.pass(3_000);
+    await village.until(ann.node.pals.block(bob.id));
+    await village.pass(3_000);
+    history = 'after the block';
+    await village.until(ann.node.pals.unblock(bob.id));
+    await village.until(next(ann.app.status$, mayClose));
+    await village.leave(ann);
+    await village.visit(bob);
+    expect(bob.heard).toEqual(['after the block']);
+  });
+
   test('is awaited by a node that closes', async () => {
     const { village, ann, bob } = await Village.of('ann-bob');
     let isMember = false;

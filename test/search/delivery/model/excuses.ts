@@ -197,7 +197,7 @@ const ROWS = {
     class: 'limit',
     isOfOutbox: true,
     isTold: true,
-    manual: 'After a take-back while the app was closed, it has those that the log has dropped, also forwards.',
+    manual: 'After a take-back, it also has those that the log has dropped, forwards among them.',
     applies: (duty, { gaps }) =>
       unspent(
         duty,
