@@ -170,7 +170,12 @@ function spread(all: readonly Person[]): void {
     for (const from of all) for (const to of all) for (const bound of ['must', 'may'] as const) from.offer(to, bound);
 }
 
-function befriend(one: Person, other: Person): Promise<void> {
+async function befriend(one: Person, other: Person): Promise<void> {
+  if (other.blocked.has(one)) {
+    await expect(one.befriend(other)).rejects.toThrow('does not know this invite');
+    // The one who blocks can still add the other.
+    return one.blocked.has(other) ? undefined : befriend(other, one);
+  }
   one.friends.add(other);
   other.friends.add(one);
   return one.befriend(other);
