@@ -91,7 +91,8 @@ interface Filling {
 
 export const fullDisk: Attack = attack<Filling>(
   'Data that do not compress, to fill the disk',
-  { small: { rumors: 200, windowBytes: MIB }, full: { rumors: 26_700, windowBytes: 64 * MIB } },
+  // On a slow disk, one write takes up to 16 MiB, which the journal drops only whole. No window is smaller than that.
+  { small: { rumors: 1_500, windowBytes: 16 * MIB }, full: { rumors: 26_700, windowBytes: 64 * MIB } },
   async (start, { rumors, windowBytes }) => {
     const victim = await start('victim', { open: OPEN }, { limits: { maxPayloadWindowBytes: windowBytes } });
     await flood(victim, 'open', rumors, () => blob('open'));

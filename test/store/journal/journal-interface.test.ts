@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import type { AnyLevel } from '../../../src/store/database/abstract-level-operations.ts';
-import { segmentPlanOf, type Journal } from '../../../src/store/journal/journal-interface.ts';
+import { segmentBytesOf, type Journal } from '../../../src/store/journal/journal-interface.ts';
 import { JournalFile } from '../../../src/store/journal/journal-file.ts';
 import { JournalInDatabase } from '../../../src/store/journal/journal-in-database.ts';
 import { gapMarkerOf, type JournalRecord, type JournalVisitor } from '../../../src/store/journal/record-format.ts';
@@ -121,12 +121,38 @@ describe.each(backends)('a journal in %s', (_name, make) => {
       positions.push(...(await write(journal, recordOf('x', new Uint8Array(300)))));
     const from = journal.excessEnd;
     expect(from).toBeGreaterThan(0);
+    expect(journal.end - from).toBeGreaterThanOrEqual(2_000);
     journal.dropBefore(from);
     for (const position of positions)
       expect({ position, isThere: (await read(journal, position, 5)) !== undefined }).toEqual({
         position,
         isThere: position >= from,
       });
+  });
+
+  test('needs no segment before those that hold its size, however large the records are', async () => {
+    const journal = make()(2_000);
+    await opened(journal);
+    const large = recordOf('x', new Uint8Array(5_000));
+    await write(journal, large);
+    const second = journal.end;
+    await write(journal, large);
+    expect(journal.excessEnd).toBe(second);
+    await write(journal, recordOf('small'));
+    expect(journal.excessEnd).toBe(second);
+    journal.dropBefore(second);
+    expect(journal.excessEnd).toBeUndefined();
+  });
+
+  test('keeps the small segments of an earlier start, until they exceed a size that was raised', async () => {
+    const open = make();
+    let journal = open(2_000);
+    await opened(journal);
+    for (let i = 0; i < 6; i += 1) await write(journal, recordOf('x', new Uint8Array(1_000)));
+    await journal.close();
+    journal = open(20_000);
+    await opened(journal);
+    expect(journal.excessEnd).toBeUndefined();
   });
 
   test('reads nothing before the position from which it is needed, and still has it', async () => {
@@ -245,11 +271,6 @@ describe('a crash', () => {
 });
 
 test.each([2, 64 * 2 ** 20, 10 * 2 ** 30, Number.MAX_SAFE_INTEGER])(
-  'a journal of %i bytes has parts that can be read at once, and keeps enough of them',
-  (keptBytes) => {
-    const { bytes, usual } = segmentPlanOf(keptBytes);
-    expect(bytes).toBeLessThan(2 ** 30);
-    // The newest part may be empty.
-    expect(bytes * (usual - 1)).toBeGreaterThanOrEqual(keptBytes);
-  },
+  'a journal of %i bytes has segments that can be read at once',
+  (keptBytes) => expect(segmentBytesOf(keptBytes)).toBeLessThan(2 ** 30),
 );
