@@ -85,8 +85,9 @@ export async function readOwnFiles(
     const all = groups.flatMap((group, i) => candidatesIn(group, stores[i]!, our));
     let room = maxBytes;
     for (const { about, store } of all.sort((a, b) => Number(b.isPrivate) - Number(a.isPrivate) || b.atMs - a.atMs)) {
+      // The hash decides, since the app has a download before the folder marks it as whole.
+      const content = about.size <= room ? await intact(store, about.file) : undefined;
       const isHere = store.files.get(about.file)?.isWhole === true;
-      const content = isHere && about.size <= room ? await intact(store, about.file) : undefined;
       if (content === undefined)
         leftOut.push({ ...about, reason: isHere && about.size > room ? 'no-room' : 'not-here' });
       else files.push([about.group, content]);
@@ -175,7 +176,7 @@ function addressIn([, length = '', text = '']: RegExpMatchArray): string {
   return text.slice(0, length.charCodeAt(0));
 }
 
-/** Reads a file, and verifies its hash. @returns `undefined` if the file was changed or has gone */
+/** Reads a file, and verifies its hash. @returns `undefined` if the file is partial, was changed or has gone */
 async function intact(store: FileStore, file: string): Promise<Uint8Array | undefined> {
   try {
     const content = new Uint8Array(await (await store.blob(file, '')).arrayBuffer());

@@ -1,5 +1,5 @@
 /** The files that a named relay gets, and those of a private group's documents in a backup. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
@@ -72,6 +72,22 @@ test("a backup holds or names the files of a private group's documents, and name
   expect(backup.leftOut).toEqual([{ group: 'home', file: pie.file, size: 20, reason: 'not-here' }]);
   expect(reasons).toEqual([expect.stringContaining('lacks doc/diary,')]);
   await Promise.all([phone.close(), laptop.close()]);
+  const restored = await (await start('new', { backup })).group('home');
+  expect((await restored.file(cake).blob()).size).toBe(10);
+});
+
+test('a backup holds a complete file that is still being synced, and names a partial one', async () => {
+  const phone = await start('phone');
+  const group = await phone.group('home');
+  const [cake, pie] = [await group.attach(new Uint8Array(10).fill(1)), await group.attach(new Uint8Array(20).fill(2))];
+  await group.send([cake, pie]);
+  const [cakePath, piePath] = [await group.file(cake).path(), await group.file(pie).path()];
+  for (const path of [cakePath, piePath]) renameSync(`${path}.whole`, `${path}.part`);
+  rmSync(piePath);
+  writeFileSync(piePath, new Uint8Array(20));
+  const backup = await phone.me.backup();
+  expect(backup.leftOut).toMatchObject([{ file: pie.file, reason: 'not-here' }]);
+  await phone.close();
   const restored = await (await start('new', { backup })).group('home');
   expect((await restored.file(cake).blob()).size).toBe(10);
 });
