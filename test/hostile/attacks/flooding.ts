@@ -91,7 +91,7 @@ interface Filling {
 
 export const fullDisk: Attack = attack<Filling>(
   'Data that do not compress, to fill the disk',
-  // On a slow disk, one write takes up to 16 MiB, which the journal drops only whole. No window is smaller than that.
+  // The journal drops only whole writes, of up to 16 MiB on a slow disk. With a smaller window, the result would vary.
   { small: { rumors: 1_500, windowBytes: 16 * MIB }, full: { rumors: 26_700, windowBytes: 64 * MIB } },
   async (start, { rumors, windowBytes }) => {
     const victim = await start('victim', { open: OPEN }, { limits: { maxPayloadWindowBytes: windowBytes } });
