@@ -60,7 +60,14 @@ async function newWorld(rule) {
   const service = { key: new Uint8Array(65), services: ['mock'], serviceOf: () => 'mock', send, close() {} };
   /** @param {number} person @param {object} options */
   const argsOf = (person, options) => [
-    { ...remains[person], transports: [], direct: false, keep: false, clock: time.clockOf(person), ...options },
+    {
+      ...remains[person],
+      transports: [],
+      direct: false,
+      storeForFriends: false,
+      clock: time.clockOf(person),
+      ...options,
+    },
     {},
     {
       random: code.seededRandom(person + time.nowMs),

@@ -36,7 +36,12 @@ async function fill(place, count, gauge, requestOf) {
     close() {},
   });
   const database = place.startsWith('postgres') ? await PostgresDatabase.open(place) : undefined;
-  const options = { identity: identityFromSeed(SEED), listen: false, keep: false, storeForAnybody: { maxBytes: 2e10 } };
+  const options = {
+    identity: identityFromSeed(SEED),
+    listen: false,
+    storeForFriends: false,
+    storeForAnybody: { maxBytes: 2e10 },
+  };
   const where = database === undefined ? { dir: place } : { store: new MemoryLevel() };
   const { node, keeper } = await startRelayNode({ ...options, ...where }, {}, { database, pushSenderFor });
   const write = () => {

@@ -69,7 +69,14 @@ export async function simulateVisits({ checkout, outbox, friends, visits, run })
   /** @param {number} person @param {object} options */
   const start = (person, options) =>
     code.startNode(
-      { ...remains[person], transports: [], direct: false, keep: false, clock: time.clockOf(person), ...options },
+      {
+        ...remains[person],
+        transports: [],
+        direct: false,
+        storeForFriends: false,
+        clock: time.clockOf(person),
+        ...options,
+      },
       {},
       {
         random: code.seededRandom(person + time.nowMs),

@@ -20,18 +20,6 @@ export function optionsOf<Options extends object>(given: Options | undefined): P
   return given;
 }
 
-/** For a renamed option: returns the name that the caller used, so that errors can repeat it. Refuses both at once. */
-export function nameInUse<Options, Name extends keyof Options & string>(
-  options: Options,
-  name: Name,
-  formerName: Name,
-): Name {
-  const former = options[formerName];
-  if (former === undefined) return name;
-  expect(options[name] === undefined, formerName, `to be left out, since \`${name}\` replaces it`, former);
-  return formerName;
-}
-
 export function expectText(field: string, value: unknown): void {
   expect(typeof value === 'string', field, 'to be a string', value);
 }

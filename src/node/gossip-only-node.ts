@@ -18,9 +18,7 @@ const GROUPS_OPTIONS: Readonly<Record<GroupsOption, true>> = {
   showCode: true,
   backup: true,
   storeForFriends: true,
-  keep: true,
   storeForAnybody: true,
-  groupProtocol: true,
 };
 
 /**

@@ -1,5 +1,6 @@
 /** The options that each form of `withGossip` takes. Any other is refused: it may be meant to narrow the trust. */
 import { expect, HearsayError } from '../base/errors.ts';
+import { refuseRemovedOptions } from '../base/removed-options.ts';
 import type { FormName, SharingOptions } from './option-types.ts';
 
 const SHARING = [
@@ -45,9 +46,10 @@ export function optionsOf<Options extends SharingOptions>(
   options: Options,
   form: FormName,
 ): [Omit<Options, keyof SharingOptions>, SharingOptions] {
+  refuseRemovedOptions('withGossip', options);
   const sharing: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(options)) {
-    if (SHARING.includes(field) || field === 'keep') sharing[field] = value;
+    if (SHARING.includes(field)) sharing[field] = value;
     else if (value !== undefined && !FORMS[form].includes(field)) refuse(field, value, form);
   }
   const own = FORMS[form].map((field) => [field, Reflect.get(options, field) as unknown]);

@@ -102,9 +102,9 @@ const main: Subject = async ({ node, bob, dir }) => {
   const topics = [required(await node.join({ name: 'one' })), required(await node.join({ name: 'two' }))];
   const transports = [new hearsay.MemoryNetwork().transport()];
   const start = {
-    ...Object.fromEntries(['wait', 'storeForFriends', 'keep', 'direct', 'discover'].map((field) => [field, flag])),
+    ...Object.fromEntries(['wait', 'storeForFriends', 'direct', 'discover'].map((field) => [field, flag])),
     ...Object.fromEntries(
-      'dir name link announce relay carry storeForAnybody groupProtocol nearby overlay backup durability admins limits network password logger'
+      'dir name link announce relay storeForAnybody nearby overlay backup durability admins limits network password logger'
         .split(' ')
         .map((field) => [field, optional()]),
     ),
@@ -149,7 +149,7 @@ const main: Subject = async ({ node, bob, dir }) => {
     handlers: [required({ say() {} }), required({ line: 'say' }), options({ waits: flag })],
     withGossip: [
       agent,
-      options({ marks: required(marks), ...config, durable: flag, keep: flag, maxHops: optional(), pinConfig: flag }),
+      options({ marks: required(marks), ...config, durable: flag, maxHops: optional(), pinConfig: flag }),
     ],
     wsTransport: [
       openOptions({
@@ -170,8 +170,7 @@ const groupOptions = {
   schema: optional('function'),
   latest: optional(),
   retention: options({ messages: optional(), bytes: optional() }),
-  keep: options({ messages: optional(), bytes: optional() }),
-  files: options({ load: optional(), quota: optional(), keep: optional() }),
+  files: options({ load: optional(), quota: optional() }),
 };
 
 const app = {
@@ -383,9 +382,8 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
       mute: [required(bob), truthy, openOptions({ everywhere: flag })],
       placesLeft: [name],
       remove: [required(bob), openOptions({ now: flag, unfriend: flag })],
-      renew: [],
       upgrade: [],
-      send: [payload, openOptions({ ephemeral: flag, keep: truthy })],
+      send: [payload, openOptions({ ephemeral: flag })],
       setInviters: [required('admins'), openOptions({ now: flag })],
       setRole: [required(bob), required('reader'), openOptions({ now: flag })],
       share: [key, required(replica)],

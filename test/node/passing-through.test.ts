@@ -6,9 +6,9 @@ import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
 
 const marks = defineMarks({ text: (data) => String(data) });
 const says: Agent = { onPoke: ({ data }) => marks.invent('text', data as string) };
-const passing: GossipAgent<{ text: (data: unknown) => string }> = withGossip(says, { marks, keep: false, hops: 2 });
+const passing: GossipAgent<{ text: (data: unknown) => string }> = withGossip(says, { marks, durable: false, hops: 2 });
 
-test('with `keep: false`, messages reach friends of friends once, and leave nothing on disk and nothing in the seen-set', async () => {
+test('with `durable: false`, messages reach friends of friends once, and leave nothing on disk and nothing in the seen-set', async () => {
   const network = new TestNetwork();
   const remains = newRemains('ann');
   const [ann, bob, cat] = await Promise.all([
@@ -35,7 +35,7 @@ test('with `keep: false`, messages reach friends of friends once, and leave noth
   expect(disk.filter((value) => Buffer.from(value).includes('cursor at'))).toEqual([]);
 });
 
-test('a friend who comes back does not get what was said with `keep: false`', async () => {
+test('a friend who comes back does not get what was said with `durable: false`', async () => {
   const network = new TestNetwork();
   const [ann, bob] = await Promise.all([network.node('ann'), network.node('bob')]);
   const [app] = await Promise.all([ann, bob].map((node) => node.run('cursors', passing)));

@@ -319,8 +319,8 @@ export class GroupManager {
   }
 
   async #acceptPatiently<T>(link: string, given: AcceptOptions<T>): Promise<Group<T>> {
-    const { as, retention, keep, files, claim } = given;
-    const options = { as, retention, keep, files, claim } as AcceptOptions;
+    const { as, retention, files, claim } = given;
+    const options = { as, retention, files, claim } as AcceptOptions;
     const wasHere = as !== undefined && this.registry.groups.has(as);
     await this.#port.waitFor({ link, group: { options, wasHere } });
     return this.accept(link, { ...given, wait: false });

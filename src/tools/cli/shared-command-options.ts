@@ -2,6 +2,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
+import { REMOVED_OPTIONS } from '../../base/removed-options.ts';
 import { parsePath } from './parse-path.ts';
 
 /** The directory of the user's node, unless `--dir` or `HEARSAY_DIR` names another. */
@@ -43,13 +44,10 @@ export function hostOption(): Option {
   );
 }
 
-export function groupProtocolOption(): Option {
-  return new Option(
-    '--group-protocol <version>',
-    'protocol version of the groups that this node creates: 3, or 2 for friends on release 0.2, without an owner, admins and readers (default: 3)',
-  ).argParser((text): 2 | 3 => {
-    if (text !== '2' && text !== '3') throw new InvalidArgumentError('Expected 2 or 3.');
-    return text === '2' ? 2 : 3;
+/** A flag that the help omits, and that fails with its successor. */
+export function removedOption(flag: keyof typeof REMOVED_OPTIONS.command): Option {
+  return new Option(`${flag} <value>`).hideHelp().argParser(() => {
+    throw new InvalidArgumentError(`Leave the option out, since ${REMOVED_OPTIONS.command[flag]}.`);
   });
 }
 

@@ -6,7 +6,7 @@ async function circle(version?: 2 | 3) {
   const world = new Timed(version);
   const [laptop, cat] = [
     await world.device('Ann', { groupProtocol: version ?? 3 }),
-    await world.device('Cat', { keep: true }),
+    await world.device('Cat', { storeForFriends: true }),
   ];
   await cat.befriend(laptop);
   const phone = await laptop.link();

@@ -51,7 +51,7 @@ test.each(['pals', 'anybody'] as const)('under %s, a removed device is neither h
 async function family(version: 2 | 3 = 3) {
   const world = new Timed(version);
   const [laptop, bob] = await world.group('Ann', 'Bob');
-  const kim = await world.device('Kim', { keep: true });
+  const kim = await world.device('Kim', { storeForFriends: true });
   for (const device of [laptop, bob]) await device.befriend(kim);
   const phone = await laptop.link();
   await world.settle();
@@ -119,7 +119,7 @@ describe('a friend who hears of a removal only through a group', () => {
     for (const device of [bob, kim]) await device.stop();
     await laptop.start();
     await world.until(laptop.node.me.remove(phone.id, { now: true }));
-    await kim.start({ keep: true });
+    await kim.start({ storeForFriends: true });
     await bob.start();
     await world.settle(120_000);
     expect(friendsOfBob(laptop, phone)).toEqual([true, false]);
@@ -139,7 +139,7 @@ describe('a friend who hears of a removal only through a group', () => {
     const club = await bob.node.group('club');
     await world.until(phone.node.accept(await world.until(club.invite())));
     await phone.stop();
-    await kim.start({ keep: true });
+    await kim.start({ storeForFriends: true });
     await laptop.start();
     const names = async () => (await bob.node.group('club')).people.map(({ name }) => name).sort();
     await lose();

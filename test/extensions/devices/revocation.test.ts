@@ -162,7 +162,7 @@ test('a keeper that has all of this device does not stand in for an absent membe
   const world = new Timed();
   const [bob, laptop] = await world.group('Bob', 'Ann');
   const phone = await laptop.link();
-  await laptop.befriend(await world.device('Keeper', { keep: true }));
+  await laptop.befriend(await world.device('Keeper', { storeForFriends: true }));
   await world.settle();
   for (const one of [bob, phone]) await one.stop();
   await world.settle();

@@ -185,8 +185,8 @@ test.each([
 test.each([
   { name: 'an empty name', open: ['', {}], field: 'name' },
   { name: 'a schema that is none', open: ['trip', { schema: 5 }], field: 'schema' },
-  { name: 'a limit of zero', open: ['trip', { keep: { messages: 0 } }], field: 'keep.messages' },
-  { name: 'more than a node saves', open: ['trip', { keep: { bytes: 2 ** 40 } }], field: 'keep.bytes' },
+  { name: 'a limit of zero', open: ['trip', { retention: { messages: 0 } }], field: 'retention.messages' },
+  { name: 'more than a node saves', open: ['trip', { retention: { bytes: 2 ** 40 } }], field: 'retention.bytes' },
 ])('$name is a typed error', async ({ open, field }) => {
   const node = await new Friends().node('Ann');
   await expect(node.group(...(open as unknown as [string]))).rejects.toMatchObject({

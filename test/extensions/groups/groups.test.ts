@@ -124,7 +124,7 @@ describe('messages', () => {
   test('past `keep`, whoever wrote most loses the oldest messages, here only', async () => {
     const friends = new Friends();
     const [[, ann], [bobNode, bob]] = await friends.group('Ann', 'Bob');
-    await bobNode.group('trip', { keep: { messages: 10 } });
+    await bobNode.group('trip', { retention: { messages: 10 } });
     await bob.send('mine');
     for (let i = 0; i < 20; i += 1) await ann.send(`${i}`);
     expect((await history(bob, (lines) => lines.at(-1) === 'Ann: 19' && lines.length === 10))[0]).toBe('Bob: mine');
@@ -133,7 +133,7 @@ describe('messages', () => {
 });
 
 describe('what only matters now', () => {
-  test('messages of one moment with `keep: false` have ids of their own, which are the same at all members', async () => {
+  test('messages of one moment with `ephemeral: true` have ids of their own, which are the same at all members', async () => {
     const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
     const ids = [ann, bob].map((group) => {
       const two$ = group.messages$.pipe(
@@ -143,16 +143,16 @@ describe('what only matters now', () => {
       );
       return firstValueFrom(two$);
     });
-    await Promise.all(['one', 'two'].map((text) => ann.send(text, { keep: false })));
+    await Promise.all(['one', 'two'].map((text) => ann.send(text, { ephemeral: true })));
     const [here, there] = await Promise.all(ids);
     expect(new Set(here).size).toBe(2);
     expect(there).toEqual(here);
   });
 
-  test('a message with `keep: false` reaches those who are online, and nobody stores it', async () => {
+  test('a message with `ephemeral: true` reaches those who are online, and nobody stores it', async () => {
     const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
     const heard = [ann, bob].map((group) => firstValueFrom(group.messages$.pipe(take(2), toArray())));
-    await ann.send('typing', { keep: false });
+    await ann.send('typing', { ephemeral: true });
     await ann.send('done');
     for (const messages of await Promise.all(heard))
       expect(messages.map(({ data, kept }) => [data, kept])).toEqual([

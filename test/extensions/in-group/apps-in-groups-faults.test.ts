@@ -267,7 +267,7 @@ test('a newcomer whose only neighbour has evicted calls is incomplete until a me
   await old.stop();
   await old.start();
   await world.until(old.trip.close());
-  await old.open({ keep: { messages: 3 } });
+  await old.open({ retention: { messages: 3 } });
   const items = Array.from({ length: 10 }, (_, i) => `item ${i}`);
   for (const item of items) await atAnn.add(item);
   await world.settle();

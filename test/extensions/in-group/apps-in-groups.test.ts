@@ -6,11 +6,13 @@ import { Friends } from '../groups/support/friends.ts';
 /** Three members with a shared list, in a group that keeps five chat messages. */
 async function members() {
   const [groups, lists]: [Group[], string[][]] = [[], []];
-  const keep = { messages: 5 };
+  const retention = { messages: 5 };
   const run = async (node: HearsayNode) => {
     const last = groups.at(-1);
     groups.push(
-      last === undefined ? await node.group('trip', { keep }) : await node.accept(await last.invite(), { keep }),
+      last === undefined
+        ? await node.group('trip', { retention })
+        : await node.accept(await last.invite(), { retention }),
     );
     const list: string[] = [];
     lists.push(list);

@@ -31,7 +31,12 @@ export class Circles extends Town {
 
   async startRelay(quotaBytes = 2 ** 26): Promise<void> {
     const transports = [this.network.memory.transport('relay')];
-    const options = { keep: false, storeForAnybody: { maxBytes: 2 ** 30, quotaBytes }, clock: this.clock, transports };
+    const options = {
+      storeForFriends: false,
+      storeForAnybody: { maxBytes: 2 ** 30, quotaBytes },
+      clock: this.clock,
+      transports,
+    };
     this.#relay = (await this.until(startRelayNode({ ...this.#remains, ...options }, {}, {}))).node;
     towns.add(this);
   }

@@ -8,7 +8,7 @@ import { SEVENTH, versionOf } from '../../support/version.ts';
 import { schemas } from './lenders.ts';
 
 async function start(hearsay: typeof today, options: Partial<today.NodeOptions>) {
-  const given = { dir: newDir(), listen: 'ws://127.0.0.1:0', direct: false, keep: false, ...options };
+  const given = { dir: newDir(), listen: 'ws://127.0.0.1:0', direct: false, storeForFriends: false, ...options };
   const node = closedLater(await hearsay.createNode(given));
   const marks = hearsay.defineMarks({ offer: schemas.offer, claim: { ...schemas.claim, direct: true } });
   const app = await node.run('lend', hearsay.withGossip({}, { marks, hops: 2 }));

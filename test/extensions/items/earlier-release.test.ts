@@ -58,7 +58,7 @@ test('items, a conversation and unread outboxes of 0.7 outlast the update of the
   const keepers = relay.addresses;
   const [ann, bob] = [newDir(), newDir()];
   const come = (hearsay: typeof today, dir: string) =>
-    start(hearsay, schemas, { dir, keep: false, keepers, outbox: true });
+    start(hearsay, schemas, { dir, storeForFriends: false, keepers, outbox: true });
 
   const [author, reader] = [await come(earlier, ann), await come(earlier, bob)];
   await befriend(author.node, reader.node);

@@ -23,7 +23,7 @@ async function town() {
   const start = async (library: Library, place: Place, options: Partial<today.NodeOptions>) =>
     closedLater(await library.createNode({ ...place, transports: [memory.transport(place.listen)], ...options }));
   const relay = placeOf('relay');
-  await start(old, relay, { keep: false, relay: 'anybody', storeForAnybody: { maxBytes: 2 ** 26 } });
+  await start(old, relay, { storeForFriends: false, relay: 'anybody', storeForAnybody: { maxBytes: 2 ** 26 } });
   async function come(library: Library, place: Place, options?: Partial<today.NodeOptions>) {
     const node = await start(library, place, { keepers: [relay.listen], outbox: true, ...options });
     const [lines, events]: [string[], today.AgentEvent[]] = [[], []];

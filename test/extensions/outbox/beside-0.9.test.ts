@@ -20,7 +20,11 @@ async function town(quotaBytes: number) {
     closedLater(await library.createNode({ ...place, transports: [memory.transport(place.listen)], ...options }));
   const relayPlace = placeOf('relay');
   const startRelay = (quotaBytes: number) =>
-    start(old, relayPlace, { keep: false, relay: 'anybody', storeForAnybody: { maxBytes: 2 ** 26, quotaBytes } });
+    start(old, relayPlace, {
+      storeForFriends: false,
+      relay: 'anybody',
+      storeForAnybody: { maxBytes: 2 ** 26, quotaBytes },
+    });
   async function come(library: typeof today, place: Place, options?: Partial<today.NodeOptions>) {
     const node = await start(library, place, { keepers: [relayPlace.listen], outbox: true, ...options });
     const got: unknown[] = [];

@@ -14,7 +14,7 @@ class Person {
   readonly #dir = newDir();
 
   async start(hearsay: typeof today, options: Partial<today.NodeOptions> = {}): Promise<this> {
-    const given = { dir: this.#dir, listen: 'ws://127.0.0.1:0', direct: false, keep: false, ...options };
+    const given = { dir: this.#dir, listen: 'ws://127.0.0.1:0', direct: false, storeForFriends: false, ...options };
     this.node = closedLater(await hearsay.createNode(given));
     this.node.events$.subscribe((event) => event.type === 'keeper-refused' && this.refusals.push(event.reason));
     const marks = hearsay.defineMarks({ line: String });

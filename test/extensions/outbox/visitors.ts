@@ -89,7 +89,12 @@ export class Relay {
   async start({ maxBytes = 2 ** 30, quotaBytes = 2 ** 26, listen = [this.url] } = {}): Promise<this> {
     if (relays.has(this)) await this.stop();
     const { clock, network } = this.#town;
-    const options = { keep: false, relay: 'anybody' as const, storeForAnybody: { maxBytes, quotaBytes }, listen };
+    const options = {
+      storeForFriends: false,
+      relay: 'anybody' as const,
+      storeForAnybody: { maxBytes, quotaBytes },
+      listen,
+    };
     const given = { ...this.remains, ...options, clock, transports: [network.memory.transport(this.host)] };
     const { push } = this;
     const { node, keeper } = await this.#town.until(startRelayNode(given, {}, { pushSenderFor: push && (() => push) }));

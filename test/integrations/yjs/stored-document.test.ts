@@ -58,14 +58,14 @@ test('a closed document takes the changes of a member, and passes them on', asyn
 test('a keeper gets the offline changes of a closed document, which stay in the outbox until then', async () => {
   const world = new Timed(3);
   const [ann, bob] = await world.group('Ann', 'Bob');
-  const keeper = await world.device('Keeper', { keep: true });
+  const keeper = await world.device('Keeper', { storeForFriends: true });
   for (const friend of [ann, bob]) await friend.befriend(keeper);
   for (const device of [bob, keeper]) await device.stop();
   await write(world, ann, 'eggs');
   await restart(ann);
   await world.settle();
   expect(unsentAt(ann)).toEqual(['doc/note']);
-  await keeper.start({ keep: true });
+  await keeper.start({ storeForFriends: true });
   await world.settle();
   expect([unsentAt(ann), ann.trip.keepers]).toMatchObject([[], [{ hasAll: true }]]);
   await ann.stop();

@@ -162,7 +162,7 @@ test('a node keeps a relay reservation at two friends, not at three, and none wh
 });
 
 test('a public relay serves a node that knows it by its address only', async () => {
-  const ann = await start({ ...LISTEN, carry: 'anybody' });
+  const ann = await start({ ...LISTEN, relay: 'anybody' });
   const [bob, cat] = [await start({ bootstrap: [...ann.addresses] }), await start()];
   await cat.pals.redeem(await bob.pals.invite());
   expect(ann.pals.targets()).toEqual([]);
@@ -178,7 +178,7 @@ describe('an invite of a node that nobody can dial', () => {
   });
 
   test('an invite fails when the only friend refuses to relay', async () => {
-    const [ann, bob] = [await start({ ...LISTEN, carry: false }), await start()];
+    const [ann, bob] = [await start({ ...LISTEN, relay: false }), await start()];
     await bob.pals.redeem(await ann.pals.invite());
     await expect(bob.pals.invite()).rejects.toMatchObject({ code: 'HEARSAY_NO_ADDRESS' });
   });

@@ -56,7 +56,7 @@ test('a member who returns is caught up only once the view shows all calls', asy
 
 test('a keeper confirms calls, and lets a member catch up while nobody else is online', async () => {
   const { people, ann, bob, trip, again } = await members();
-  const keeper = await people.node('Keeper', undefined, { keep: true });
+  const keeper = await people.node('Keeper', undefined, { storeForFriends: true });
   for (const member of [ann, bob]) await people.until(befriend(keeper, member));
   await people.pass(20_000);
   await people.until(bob.close());
@@ -68,6 +68,6 @@ test('a keeper confirms calls, and lets a member catch up while nobody else is o
   expect(alone.app.status.unconfirmed).toBe(0);
   await people.until(alone.node.close());
   const shown = (await again(bob)).shownWhenCaughtUp();
-  await people.node('Keeper', keeper.remains, { keep: true });
+  await people.node('Keeper', keeper.remains, { storeForFriends: true });
   expect(await people.until(shown)).toBe(5);
 });

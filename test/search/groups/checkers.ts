@@ -104,7 +104,7 @@ export const CHECKERS = {
       for (const { device, said, where } of world.model.reads) {
         if (said.outcome === 'refused') yield `${device.label} has ${about(said)} in ${where}, though it was refused`;
         if (said.kind === 'passing' && ['history', 'its disk'].includes(where))
-          yield `${device.label} has ${about(said)} in ${where}, though it was sent with keep: false`;
+          yield `${device.label} has ${about(said)} in ${where}, though it was sent with ephemeral: true`;
       }
       for (const open of world.opens)
         for (const { from, data } of open.group.history) {

@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 async function start(options: today.NodeOptions): Promise<today.HearsayNode> {
-  const node = await today.createNode({ direct: false, keep: false, ...options });
+  const node = await today.createNode({ direct: false, storeForFriends: false, ...options });
   opened.push(node);
   return node;
 }

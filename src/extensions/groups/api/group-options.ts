@@ -1,6 +1,7 @@
 /** Validates the options with which an app opens a group: its name, its schema, and its retention. */
-import { expectObject, nameInUse, optionsOf } from '../../../base/argument-checks.ts';
+import { expectObject, optionsOf } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
+import { refuseRemovedOptions } from '../../../base/removed-options.ts';
 import { isName, MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
 import { isSchema } from '../../../marks/schema-validation.ts';
 import type { Retention } from '../messages/message-store.ts';
@@ -21,6 +22,7 @@ export function expectName(field: string, name: unknown): void {
  */
 export function groupOptionsOf<Options extends GroupOptions>(given: Options | undefined): Partial<Options> {
   const options = optionsOf(given);
+  refuseRemovedOptions('group', options);
   if (options.schema === undefined)
     for (const [field, value] of [['options', options] as const, ...Object.entries(options)])
       if (isSchema(value) && ('~standard' in value || /^s[chk]+[aeh]*m|^valid/i.test(field)))
@@ -29,13 +31,12 @@ export function groupOptionsOf<Options extends GroupOptions>(given: Options | un
 }
 
 const KNOWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  options: ['schema', 'retention', 'keep', 'latest', 'files', 'claim', 'create', 'as', 'wait', 'mustSend'],
+  options: ['schema', 'retention', 'latest', 'files', 'claim', 'create', 'as', 'wait', 'mustSend'],
   retention: ['messages', 'bytes'],
-  keep: ['messages', 'bytes'],
-  files: ['load', 'quota', 'keep'],
+  files: ['load', 'quota'],
 };
 
-/** The names of options that have no effect. They are no error, since programs for earlier releases may pass them. */
+/** The names of options that have no effect. */
 export function unknownOptionsIn(options: GroupOptions): readonly string[] {
   const all: Readonly<Record<string, unknown>> = { ...options, options };
   return Object.entries(KNOWN_OPTIONS).flatMap(([name, known]) =>
@@ -52,22 +53,20 @@ export function unknownOptionsIn(options: GroupOptions): readonly string[] {
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Retention {
-  const name = nameInUse(options, 'retention', 'keep');
-  const { schema, [name]: keep = {}, latest, files = {} } = options;
+  const { schema, retention = {}, latest, files = {} } = options;
   if (schema !== undefined && !isSchema(schema))
     throw bad('schema', 'to be a Standard Schema, such as one of zod', schema);
-  expectObject(name, keep);
+  expectObject('retention', retention);
   expectObject('files', files);
-  nameInUse(files, 'quota', 'keep');
   if (latest !== undefined) expectCount('latest', latest);
   for (const [field, value] of Object.entries(files))
     if (!Number.isSafeInteger(value) || value < 0) throw bad(`files.${field}`, 'to be a number of bytes', value);
-  for (const [field, value] of Object.entries(keep)) {
+  for (const [field, value] of Object.entries(retention)) {
     const max = field === 'bytes' ? maxBytes : Number.MAX_SAFE_INTEGER;
     if (!Number.isSafeInteger(value) || value < 1 || value > max)
-      throw bad(`${name}.${field}`, `to be a whole number from 1 to ${max}`, value);
+      throw bad(`retention.${field}`, `to be a whole number from 1 to ${max}`, value);
   }
-  return options[name] === undefined ? DEFAULT_RETENTION : { ...DEFAULT_RETENTION, ...keep };
+  return options.retention === undefined ? DEFAULT_RETENTION : { ...DEFAULT_RETENTION, ...retention };
 }
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */

@@ -1,7 +1,8 @@
 /** The calls by which an app sends, edits and takes back messages: checks each one, and hands it to the core. */
 import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
-import { flagsOf, nameInUse, optionsOf } from '../../../base/argument-checks.ts';
-import { expect, HearsayError } from '../../../base/errors.ts';
+import { flagsOf, optionsOf } from '../../../base/argument-checks.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import { refuseRemovedOptions } from '../../../base/removed-options.ts';
 import { checkAsReceived, refuseUnreadable } from '../../../marks/check-as-received.ts';
 import { copyData, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { changeOutsideHistory, dropPending } from '../history/unlisted-edits.ts';
@@ -92,9 +93,6 @@ function uncheckedText(id: string): string {
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 function isEphemeral(options: SendOptions): boolean {
-  if (nameInUse(options, 'ephemeral', 'keep') === 'ephemeral') return flagsOf(options, { ephemeral: false }).ephemeral;
-  // Release 0.2 took any falsy `keep` for `false`.
-  const { keep } = options;
-  expect(typeof keep !== 'string' && (keep as unknown) !== null, 'keep', 'to be true or false', keep);
-  return !keep;
+  refuseRemovedOptions('send', options);
+  return flagsOf(options, { ephemeral: false }).ephemeral;
 }

@@ -48,8 +48,6 @@ export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
 export interface FilesLimits {
   readonly load?: number;
   readonly quota?: number;
-  /** The former name of `quota`. */
-  readonly keep?: number;
 }
 
 /** The default size up to which a file downloads automatically (our choice: a photo from a phone). */
@@ -86,8 +84,8 @@ export class LazyGroupFiles {
     this.#port = port;
   }
 
-  use({ keep, ...limits }: FilesLimits): void {
-    this.#given = { ...this.#given, ...(keep !== undefined && { quota: keep }), ...limits };
+  use(limits: FilesLimits): void {
+    this.#given = { ...this.#given, ...limits };
     this.limits = this.#given;
     this.#mayResume = true;
     // The group's messages, which show whether it has files, are there a microtask later.

@@ -32,8 +32,6 @@ type Code = typeof chunk;
 export interface RunningPort extends GroupShellPort, MeetingPort {
   /** The user's name. */
   readonly name: string;
-  /** The protocol version of the groups that this node creates. */
-  readonly groupProtocol: number;
   readonly invites: Invites;
   run(name: string, agent: Agent): Promise<RunningAgent>;
 }
@@ -337,9 +335,12 @@ export class RunningGroups {
     const code = await load();
     // The group may have been left while the caller waited.
     if (how !== undefined && !this.#registry.groups.has(name)) throw noGroupError(name);
-    const { our: creator, groupProtocol: rules } = this.#port;
     if (!this.#registry.groups.has(name))
-      await this.#registry.save(name, { creator, secret: this.#port.newSecret(), rules });
+      await this.#registry.save(name, {
+        creator: this.#port.our,
+        secret: this.#port.newSecret(),
+        rules: NEWEST_PROTOCOL,
+      });
     const handle = this.#handle(name, code);
     handle.files.limits = this.#registry.groups.get(name)?.files ?? {};
     if (keep === undefined) this.#unclaimed.add(handle);

@@ -1,6 +1,6 @@
 /** Registers `hearsay chat` and its options. The chat itself is loaded on demand. */
 import type { Command } from 'commander';
-import { groupProtocolOption, homeDirOption, hostOption, jsonOption, portOption } from '../shared-command-options.ts';
+import { homeDirOption, hostOption, jsonOption, portOption, removedOption } from '../shared-command-options.ts';
 import type { ChatOptions } from '../chat/chat.ts';
 import type { Terminal } from '../terminal-output.ts';
 
@@ -11,7 +11,7 @@ export function addChat(program: Command, terminal: Terminal, failed: () => void
     .argument('<group>', 'the name of your group, or the invite of a friend')
     .option('--as <name>', "your own name for a friend's group (default: your friend's)")
     .option('--name <name>', 'what friends call you from now on (default: your user name)')
-    .addOption(groupProtocolOption())
+    .addOption(removedOption('--group-protocol'))
     .addOption(portOption())
     .addOption(hostOption())
     .addOption(homeDirOption())

@@ -1,13 +1,6 @@
 /** Registers `hearsay up` and its options. The command itself is loaded on demand. */
 import { Option, type Command } from 'commander';
-import {
-  dirOption,
-  groupProtocolOption,
-  jsonOption,
-  parseNumber,
-  parsePass,
-  portOption,
-} from '../shared-command-options.ts';
+import { dirOption, jsonOption, parseNumber, parsePass, portOption, removedOption } from '../shared-command-options.ts';
 import type { Terminal } from '../terminal-output.ts';
 import type { UpOptions } from '../up/options.ts';
 import { parsePath } from '../parse-path.ts';
@@ -58,9 +51,9 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
         .choices(RELAY_AUDIENCES)
         .default('pals'),
     )
-    .addOption(new Option('--carry <whom>', 'the former name of --relay').choices(RELAY_AUDIENCES).conflicts('relay'))
     .option('--nearby', 'find pals in your network, and others who talk about the same topic')
-    .addOption(groupProtocolOption())
+    .addOption(removedOption('--carry'))
+    .addOption(removedOption('--group-protocol'))
     .addOption(dirOption())
     .option('-t, --topic <name>', 'topic to talk about', 'gossip')
     .option(

@@ -29,12 +29,9 @@ export interface UpOptions {
   /** The user's display name. */
   readonly name?: string;
   readonly relay: 'pals' | 'anybody' | 'nobody';
-  /** The former name of `relay`. */
-  readonly carry?: 'pals' | 'anybody' | 'nobody';
   readonly nearby?: true;
   readonly keeper?: readonly string[];
   readonly outbox?: true;
-  readonly groupProtocol?: 2 | 3;
   readonly dir?: string;
   readonly topic: string;
   readonly stdin?: true;
@@ -64,8 +61,7 @@ const SAFE_PASSWORD_LENGTH = 12;
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
  */
 export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOptions> {
-  const { port, hostAlias, tlsCert, passwordFile, admin, groupProtocol, keeper, outbox } = given;
-  const relay = given.carry ?? given.relay;
+  const { port, hostAlias, tlsCert, passwordFile, admin, keeper, outbox, relay } = given;
   expectNumbers(given);
   expect(given.daemon !== true || given.dir !== undefined, '--dir', 'to be given with --daemon', given.dir);
   expect(outbox !== true || keeper !== undefined, '--keeper', 'to be given with --outbox', keeper);
@@ -86,7 +82,6 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
     discover: given.update === true || given.updateAll === true,
     admins: admin,
     ...(await keeperOptions(given, dir, scheme)),
-    ...(groupProtocol !== undefined && { groupProtocol }),
     ...(password !== undefined && { password }),
     ...(ws && { transports: [wsTransport(ws), rtcTransport()] }),
   };

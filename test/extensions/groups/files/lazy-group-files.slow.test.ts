@@ -248,7 +248,7 @@ test('a damaged copy harms nobody: the file comes from somebody else, and the ap
 });
 
 test('past the limit files of others go, but none that we attached. Leaving deletes everything', async () => {
-  const friends = new Friends({ files: { load: 0, keep: 500_000 } });
+  const friends = new Friends({ files: { load: 0, quota: 500_000 } });
   const ann = await friends.join();
   const bob = await friends.join(await ann.group.invite());
   const ours = await bob.group.attach(content(600_000));
@@ -413,7 +413,7 @@ test.each([
 
 test.each<[string, (group: Group<Post>, data: Post) => Promise<void>]>([
   ['send', (group, data) => group.send(data)],
-  ['send without keep', (group, data) => group.send(data, { keep: false })],
+  ['an ephemeral send', (group, data) => group.send(data, { ephemeral: true })],
   ['edit', (group, data) => group.edit(group.history[0]!.id, data)],
 ])('%s of a photo of another group resolves with a copy, so the original may go', async (_how, forward) => {
   const ann = await new Friends().join();
@@ -428,7 +428,7 @@ test.each<[string, (group: Group<Post>, data: Post) => Promise<void>]>([
 });
 
 test('a photo that was taken back is refused in another group, and after its message is dropped and a restart', async () => {
-  const friends = new Friends({ keep: { messages: 5 } });
+  const friends = new Friends({ retention: { messages: 5 } });
   const ann = await friends.join();
   const family = await ann.node.group<Post>('family');
   const data = { text: 'oops', photo: await ann.group.attach(content(1_000)) };

@@ -101,7 +101,7 @@ test('an edit from a device that was off does not bring back a message that was 
 test('a full history drops a message together with the take-back of another device', async () => {
   const world = new Timed();
   const [laptop, bob] = await world.group('Ann', 'Bob');
-  await bob.open({ keep: { messages: 5 } });
+  await bob.open({ retention: { messages: 5 } });
   const phone = await laptop.link();
   await laptop.say('regretted');
   await phone.trip.takeBack(phone.trip.history[0]!.id);
@@ -116,7 +116,7 @@ test('a full history drops a message together with the take-back of another devi
 test('a take-back that every full history has dropped still reaches a member who was away, and a newcomer', async () => {
   const world = new Timed();
   const [ann, bob, dan] = await world.group('Ann', 'Bob', 'Dan');
-  for (const one of [ann, dan]) await one.open({ keep: { messages: 3 } });
+  for (const one of [ann, dan]) await one.open({ retention: { messages: 3 } });
   await ann.say('regretted');
   await bob.stop();
   await ann.trip.takeBack(ann.trip.history[0]!.id);

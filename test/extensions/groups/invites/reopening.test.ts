@@ -22,7 +22,7 @@ test.each([1, 2, 5])(
   },
 );
 
-test.each([{}, { keep: { messages: 5 } }, { create: false }])(
+test.each([{}, { retention: { messages: 5 } }, { create: false }])(
   'a group works if its close begins just after node.group was called with %j',
   async (options) => {
     const ann = await new Friends().node('Ann');

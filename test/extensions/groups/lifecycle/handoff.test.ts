@@ -197,9 +197,9 @@ describe('documents, on a virtual clock', () => {
     async (holder) => {
       const world = new Timed(3);
       const [ann] = await world.group('Ann');
-      const bob = await (await world.device('Bob', { keep: holder === 'a member who stores it' })).join(ann);
+      const bob = await (await world.device('Bob', { storeForFriends: holder === 'a member who stores it' })).join(ann);
       if (holder === 'a keeper') {
-        const keeper = await world.device('Keeper', { keep: true });
+        const keeper = await world.device('Keeper', { storeForFriends: true });
         for (const friend of [ann, bob]) await friend.befriend(keeper);
       }
       if (holder === 'a member who has it open') textAt(bob);
@@ -244,7 +244,7 @@ describe('documents, on a virtual clock', () => {
   test("a document that only a keeper has goes into the leaver's log, also after a restart", async () => {
     const world = new Timed(3);
     const [ann, bob] = await world.group('Ann', 'Bob');
-    const keeper = await world.device('Keeper', { keep: true });
+    const keeper = await world.device('Keeper', { storeForFriends: true });
     await ann.befriend(keeper);
     textAt(ann).insert(0, 'milk');
     await world.settle();
@@ -260,7 +260,7 @@ describe('documents, on a virtual clock', () => {
     const [ann] = await world.group('Ann', 'Bob');
     const handle = implementationOf(ann.trip) as GroupHandle;
     await world.until(handle.command(({ unconfirmedData }) => unconfirmedData.documents.add('doc/plan', true)));
-    await ann.befriend(await world.device('Keeper', { keep: true }));
+    await ann.befriend(await world.device('Keeper', { storeForFriends: true }));
     await world.settle();
     expect(ann.trip.keepers).toMatchObject([{ hasAll: false }]);
     await world.until(ann.trip.leave());

@@ -33,7 +33,7 @@ test.each([
     const [ann, mal] = await world.group('Ann', 'Mal');
     const start = version === SECOND ? (await versionOf(SECOND, 'node/node')).startNode : undefined;
     const bob = await (await world.device('Bob', {}, start)).join(ann);
-    const keeper = await world.device('Keeper', { keep: true });
+    const keeper = await world.device('Keeper', { storeForFriends: true });
     for (const one of [ann, bob, mal]) await one.befriend(keeper);
     await world.settle();
     for (const one of [bob, mal]) await one.stop();
@@ -420,7 +420,7 @@ test('leaving everywhere with now: false refuses while others may have more of a
 test('a goodbye outlasts the store at a keeper that nobody visits', async () => {
   const world = new Timed();
   const [ann, bob] = await world.group('Ann', 'Bob');
-  const keeper = await world.device('Keeper', { keep: true });
+  const keeper = await world.device('Keeper', { storeForFriends: true });
   for (const one of [ann, bob]) await one.befriend(keeper);
   await world.settle();
   await ann.stop();
@@ -429,7 +429,7 @@ test('a goodbye outlasts the store at a keeper that nobody visits', async () => 
   expect(await savedGroupsOf(bob)).toBe(1);
   await keeper.stop();
   await world.settle(60 * 86_400_000);
-  await keeper.start({ keep: true });
+  await keeper.start({ storeForFriends: true });
   await world.settle();
   await ann.start();
   await world.settle();
@@ -479,8 +479,8 @@ test('a group that the app makes right after leaving does not fail with the one 
 
 test('text in the place of a flag is refused, and does not count as a yes', async () => {
   const [ann] = await new Timed().group('Ann');
-  for (const keep of ['false', null] as never[])
-    await expect(ann.trip.send('hi', { keep })).rejects.toMatchObject({ field: 'keep' });
+  for (const ephemeral of ['false', null] as never[])
+    await expect(ann.trip.send('hi', { ephemeral })).rejects.toMatchObject({ field: 'ephemeral' });
   await expect(ann.trip.invite({ device: 'false' as never })).rejects.toMatchObject({ field: 'device' });
   await expect(ann.trip.mute(ann.id, 'false' as never)).rejects.toMatchObject({ field: 'on' });
   await expect(ann.node.me.remove(ann.id, { now: 'false' as never })).rejects.toMatchObject({ field: 'now' });
@@ -506,7 +506,7 @@ describe.each([2, 3] as const)('in v%i, a member who was away, and is no friend 
   async function away<Names extends readonly string[]>(...names: Names) {
     const world = new Timed(groupProtocol);
     const [ann, ...others] = await world.group('Ann', ...names);
-    await ann.befriend(await world.device('Keeper', { keep: true }));
+    await ann.befriend(await world.device('Keeper', { storeForFriends: true }));
     await ann.say('hello');
     for (const one of others) await one.stop();
     await ann.say('last words');

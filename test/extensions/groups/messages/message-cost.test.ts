@@ -28,7 +28,7 @@ describe('the sends of one turn', () => {
     const seen: unknown[] = [];
     ann.trip.messages$.subscribe(({ data }) => seen.push(data));
     await world.until(
-      Promise.all([...texts.map((text) => ann.trip.send(text)), ann.trip.send('now', { keep: false })]),
+      Promise.all([...texts.map((text) => ann.trip.send(text)), ann.trip.send('now', { ephemeral: true })]),
     );
     await world.settle(1_000);
     const stored = commit.mock.calls.filter(([changes]) => changes.some(({ key }) => key.startsWith('m/')));
@@ -42,7 +42,7 @@ describe('the sends of one turn', () => {
     const texts = Array.from({ length: 30 }, (_, i) => `${i}`);
     const seen: unknown[][] = [[], []];
     for (const [i, { node, trip }] of [ann, bob].entries()) {
-      await world.until(node.group('trip', { keep: { messages: 10 } }));
+      await world.until(node.group('trip', { retention: { messages: 10 } }));
       trip.messages$.subscribe(({ data }) => seen[i]!.push(data));
     }
     await world.until(Promise.all(texts.map((text) => ann.trip.send(text))));

@@ -40,7 +40,7 @@ export async function startAll(world: Timed, ...devices: readonly Device[]): Pro
 
 /** A friend of all these devices, who keeps for their group. */
 export async function keeperOf(world: Timed, ...devices: readonly Device[]): Promise<Device> {
-  const keeper = await world.device('Keeper', { keep: true });
+  const keeper = await world.device('Keeper', { storeForFriends: true });
   for (const device of devices) await device.befriend(keeper);
   await world.settle();
   return keeper;

@@ -72,7 +72,7 @@ test('a reader cannot send, edit, attach or publish, and nothing changes', async
   const [{ trip }, list, agent] = [bob, await listAt(world, bob), await agentAt(world, bob)];
   const calls = [
     () => trip.send('three'),
-    () => trip.send('three', { keep: false }),
+    () => trip.send('three', { ephemeral: true }),
     () => trip.edit(trip.history[0]!.id, 'three'),
     () => trip.attach(Uint8Array.of(1)),
     () => list.add('three'),
@@ -114,7 +114,7 @@ test('what a changed client writes shows nowhere: not live, after a restart, at 
   changeClients();
   const phone = await bob.link();
   for (const { trip } of [bob, phone]) await done(world, trip.send('void'));
-  await done(world, bob.trip.send('void', { keep: false }));
+  await done(world, bob.trip.send('void', { ephemeral: true }));
   await done(world, bob.trip.edit(bob.trip.history[0]!.id, 'void'));
   await lists[1]!.add('void');
   await agents[1]!.say('void');
@@ -136,7 +136,7 @@ test('what a changed client writes shows nowhere: not live, after a restart, at 
 test('a flood of void messages displaces no message of others, and is stored only up to a quota', async () => {
   const world = new Timed();
   const [ann, bob] = await withReader(world);
-  await ann.open({ keep: { messages: 8 } });
+  await ann.open({ retention: { messages: 8 } });
   const texts = ['a', 'b', 'c', 'd', 'e', 'f'];
   for (const text of texts) await world.until(ann.trip.send(text));
   changeClients();
@@ -157,7 +157,7 @@ test('take-backs of a reader are no void messages, unless they take nothing back
   const world = new Timed();
   const [ann, bob] = await withReader(world);
   // All entries fit in this, and twenty take-backs do not fit in an eighth of it.
-  await ann.open({ keep: { bytes: 24_000 } });
+  await ann.open({ retention: { bytes: 24_000 } });
   await done(world, ann.trip.setRole(bob.id, 'member'));
   await done(world, Promise.all(Array.from({ length: 20 }, () => bob.trip.send('regret'))));
   await done(world, ann.trip.setRole(bob.id, 'reader'));

@@ -125,7 +125,7 @@ test('release 9ff840f asks for an update before it restores a backup with a grou
 test('a keeper on 9ff840f keeps for a group of protocol v3', async () => {
   const world = new Timed();
   const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
-  const keeper = await world.device('Keeper', { keep: true }, await oldStart());
+  const keeper = await world.device('Keeper', { storeForFriends: true }, await oldStart());
   for (const one of [ann, bob]) await one.befriend(keeper);
   await world.settle();
   await bob.stop();

@@ -248,7 +248,7 @@ test.each(['a later farewell', 'a keeper', 'a keeper whose store has expired'])(
     if (way.endsWith('expired')) {
       await keeper!.stop();
       await world.settle(60 * 86_400_000);
-      await keeper!.start({ keep: true });
+      await keeper!.start({ storeForFriends: true });
     }
     await startAll(world, ...(keeper === undefined ? [ann] : []), cat);
     expect(rolesAt(cat)).toBe('Bob: owner, Cat: member');

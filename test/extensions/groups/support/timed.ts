@@ -79,7 +79,7 @@ export class Device {
     const { time, network } = this.#world;
     await loadAll();
     const { identity, store } = this;
-    const given = { identity, store, name: this.#name, clock: time.clockOf(0), direct: false, keep: false };
+    const given = { identity, store, name: this.#name, clock: time.clockOf(0), direct: false, storeForFriends: false };
     const where = { transports: [network.transport(this.#host)], listen: `memory://${this.#host}` };
     const starting = this.#start({ ...given, ...where, ...options });
     // Opening a backup takes real time, and needs no other node.

@@ -114,7 +114,9 @@ describe.each([
     await ann.send('hi');
     const before = ann.history;
     await expect(ann.show({ at: new Date() })).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
-    await expect(ann.send('x'.repeat(70_000), { keep: false })).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
+    await expect(ann.send('x'.repeat(70_000), { ephemeral: true })).rejects.toMatchObject({
+      code: 'HEARSAY_TOO_LARGE',
+    });
     await ann.show('fine');
     expect(ann.history).toBe(before);
   });

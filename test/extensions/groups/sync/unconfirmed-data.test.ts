@@ -51,7 +51,7 @@ describe('retention', () => {
     await ann.stop();
     await meter.open(SMALL);
     await write(world, meter, 10);
-    await meter.befriend(await world.device('Keeper', { keep: true }));
+    await meter.befriend(await world.device('Keeper', { storeForFriends: true }));
     await world.settle();
     expect(meter.texts).toEqual([7, 8, 9]);
   });
@@ -190,7 +190,7 @@ describe('the sentence on going offline', () => {
     const world = new Timed(3);
     const [ann, bob] = await world.group('Ann', 'Bob');
     await bob.stop();
-    await ann.befriend(await world.device('Cat', { keep: true }));
+    await ann.befriend(await world.device('Cat', { storeForFriends: true }));
     await ann.say('platform 4');
     expect(ann.trip.keepers).toMatchObject([{ hasAll: true, unusedBy: [bob.id] }]);
     expect(ann.node.reach.offline).toMatch(/^Cat's computer keeps your messages, but Bob may not get them/);
@@ -206,7 +206,7 @@ describe('the sentence on going offline', () => {
   test('does not rely on a keeper that went away while the group recovered from a failed write', async () => {
     const world = new Timed(3);
     const [ann, bob] = await world.group('Ann', 'Bob');
-    const cat = await world.device('Cat', { keep: true });
+    const cat = await world.device('Cat', { storeForFriends: true });
     for (const friend of [ann, bob]) await friend.befriend(cat);
     await ann.say('platform 4');
     await bob.stop();

@@ -163,7 +163,7 @@ describe.each(FORMS)('with %s', (form) => {
 
   test('a keeper carries a change between members who are never online together', async () => {
     const { world, ann, bob, run } = await pairIn('in a group');
-    await ann.befriend(await world.device('Box', { keep: true }));
+    await ann.befriend(await world.device('Box', { storeForFriends: true }));
     await world.settle();
     await bob.stop();
     await run(ann, wordsIn(form, {}, ['rent']).agent);

@@ -221,7 +221,7 @@ describe('a new subscriber', () => {
 
   test('gets no call without hops left, and no call twice, once the seen-set has forgotten them', async () => {
     const network = new TestNetwork();
-    const forgetful = also({ keep: false });
+    const forgetful = also({ durable: false });
     const [ann, before, cat] = [
       await person(network, forgetful),
       await person(network, forgetful),

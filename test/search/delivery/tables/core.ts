@@ -72,7 +72,6 @@ export const TRAITS = {
   tell: { percent: 45, values: WHOS },
   pass: { percent: 70, values: [false, false, true, 'stem'], requires: 'pass' },
   durable: { percent: 22, values: [false] },
-  keep: { percent: 3, values: [false] },
   maxHops: { percent: 10, values: [1, 2] },
   pinConfig: { percent: 10, values: ON },
   passWithOneHop: { percent: 25, values: ON, requires: 'pass' },

@@ -111,7 +111,7 @@ export class Device extends Computer {
   }
 
   get isDurable(): boolean {
-    return (this.#setup?.keep ?? this.#setup?.durable) !== false && this.version !== 'volatile';
+    return this.#setup?.durable !== false && this.version !== 'volatile';
   }
 
   get replies() {

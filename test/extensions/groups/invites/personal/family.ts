@@ -93,7 +93,7 @@ export class Storage {
     const [{ time, network }, { identity, store }] = [this.#family, this];
     await loadAll();
     const place = { identity, store, clock: time.clockOf(0), transports: [network.transport(identity.id)] };
-    const asTab = { listen: false, direct: false, keep: false, keepers: [RELAY] } as const;
+    const asTab = { listen: false, direct: false, storeForFriends: false, keepers: [RELAY] } as const;
     this.node = await this.#start({ ...place, ...asTab, ...this.#options, ...once });
     running.add(this);
     return this;

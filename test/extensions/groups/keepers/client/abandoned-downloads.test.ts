@@ -12,7 +12,7 @@ afterEach(() => void jest.restoreAllMocks());
 async function leftAtKeeper(write: (bob: Device) => void) {
   const world = new Timed(2);
   const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
-  const keeper = await world.device('Keeper', { keep: true });
+  const keeper = await world.device('Keeper', { storeForFriends: true });
   for (const friend of [ann, bob, cat]) await friend.befriend(keeper);
   await world.settle();
   for (const device of [ann, cat]) await device.stop();

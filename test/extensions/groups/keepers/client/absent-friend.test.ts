@@ -11,7 +11,7 @@ async function circle(
 ): Promise<{ world: Timed } & Record<'bob' | 'ann' | 'dan' | 'eve' | 'cat', Device>> {
   const world = new Timed(version);
   const [bob, ann, dan, eve] = await world.group('Bob', 'Ann', 'Dan', 'Eve');
-  const cat = await world.device('Cat', { keep: true });
+  const cat = await world.device('Cat', { storeForFriends: true });
   await cat.befriend(ann);
   await world.settle();
   expect(bob.trip.keepers).toMatchObject([{ hasAll: true }]);

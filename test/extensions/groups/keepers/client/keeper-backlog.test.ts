@@ -13,7 +13,7 @@ const LARGE = Array.from({ length: 12 }, (_, i) => String(i).padEnd(700_000, 'x'
 async function withKeeper() {
   const world = new Timed();
   const [ann, cat] = await world.group('Ann', 'Cat');
-  const kim = await world.device('Kim', { keep: true });
+  const kim = await world.device('Kim', { storeForFriends: true });
   for (const device of [ann, cat]) await device.befriend(kim);
   await addAt(world, ann, 'start');
   return { world, ann, cat, kim };
@@ -30,7 +30,7 @@ test.each([
   if (revoke) await kim.stop();
   world.latencyMs = 300;
   await world.until((await ann.start()).trip.remove(cat.id, { revoke, now: false }));
-  if (revoke) await kim.start({ keep: true });
+  if (revoke) await kim.start({ storeForFriends: true });
   expect([(await itemsAt(world, ann))[0]!.length, ann.eventNames]).toEqual([count, []]);
 });
 

@@ -86,7 +86,7 @@ describe('a friend who is not in the group', () => {
   test('is named if it adds us only after we have asked for its store', async () => {
     const world = new Timed();
     const [ann] = await world.group('Ann', 'Bob');
-    const cat = await world.device('Cat', { keep: true });
+    const cat = await world.device('Cat', { storeForFriends: true });
     await cat.befriend(ann);
     await world.until(cat.node.pals.part(ann.id));
     await ann.stop();
@@ -101,7 +101,7 @@ describe('a friend who is not in the group', () => {
   test('is not asked for its store again when it adds us anew, even if it has no name to tell', async () => {
     const world = new Timed();
     const [ann] = await world.group('Ann', 'Bob');
-    const cat = await world.device('Cat', { keep: true, name: undefined as never });
+    const cat = await world.device('Cat', { storeForFriends: true, name: undefined as never });
     await cat.befriend(ann);
     await ann.say('hello');
     expect(ann.trip.keepers).toMatchObject([{ hasAll: true }]);
@@ -146,7 +146,7 @@ describe('a friend who is not in the group', () => {
   test('keeps nothing if its user does not want that', async () => {
     const friends = new Friends();
     const [[ann, hers]] = await friends.group('Ann', 'Bob');
-    const cat = await friends.node('Cat', { keep: false });
+    const cat = await friends.node('Cat', { storeForFriends: false });
     await befriend(cat, ann);
     await hers.send('hello');
     const dan = await friends.node('Dan');

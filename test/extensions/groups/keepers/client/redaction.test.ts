@@ -42,14 +42,14 @@ async function revealing(keeper: StoreLocation, uploader: StoreLocation): Promis
 async function circle() {
   const world = new Timed();
   const [ann, bob, dan] = await world.group('Ann', 'Bob', 'Dan');
-  const cat = await world.device('Cat', { keep: true });
+  const cat = await world.device('Cat', { storeForFriends: true });
   for (const member of [ann, bob, dan]) await member.befriend(cat);
   await ann.say('hello');
   for (const member of [bob, dan]) await member.stop();
   const copies = async (uploader: Device = ann): Promise<number> => {
     const stores = [];
     for (const device of [uploader, cat]) stores.push(await device.stop().then(() => device.copyOfStore()));
-    await cat.start({ keep: true });
+    await cat.start({ storeForFriends: true });
     return (await revealing({ level: stores[1]! }, { level: stores[0]! })).length;
   };
   const visit = async (...devices: readonly Device[]): Promise<void> => {
@@ -82,11 +82,11 @@ test('messages in the same item stay, also if the uploader has pruned them', asy
   const { world, ann, bob, cat, copies, visit, takeBack } = await circle();
   await cat.stop();
   for (const text of ['one', 'two', SECRET, 'three']) await ann.say(text);
-  await cat.start({ keep: true });
+  await cat.start({ storeForFriends: true });
   await world.settle(120_000);
   expect(await copies()).toBe(1);
   await visit(ann);
-  await ann.open({ keep: { messages: 3 } });
+  await ann.open({ retention: { messages: 3 } });
   await takeBack();
   expect(ann.texts).not.toContain('one');
   expect(await copies()).toBe(0);
@@ -115,7 +115,7 @@ test('a member who uploaded the text of another redacts it when the take-back re
   await visit(bob);
   await ann.say(SECRET);
   await ann.stop();
-  await cat.start({ keep: true });
+  await cat.start({ storeForFriends: true });
   await world.settle(120_000);
   expect(await copies(bob)).toBe(1);
   await visit(ann);
@@ -129,7 +129,7 @@ test('a member who uploaded the text of another redacts it when the take-back re
 async function pair(isFriend: boolean = true) {
   const world = new Timed();
   const [ann, bob] = await world.group('Ann', 'Bob');
-  const cat = await world.device('Cat', { keep: true });
+  const cat = await world.device('Cat', { storeForFriends: true });
   for (const member of isFriend ? [ann, bob] : [bob]) await member.befriend(cat);
   await bob.say('hello');
   await bob.stop();
@@ -161,7 +161,7 @@ test.each([true, false])('the last member redacts after a restart (a friend of t
   await cat.stop();
   await takeBack();
   await ann.stop();
-  await cat.start({ keep: true });
+  await cat.start({ storeForFriends: true });
   await ann.start();
   await world.settle();
   expect(await bobReads()).toEqual(['hello', 'after']);

@@ -136,8 +136,8 @@ test('after somebody was removed and the group got a new secret, members still g
   await new Lines(again).has('milk');
 });
 
-test('a node with `keep: false` keeps nothing for members, and its own app has documents as before', async () => {
-  const home = await Household.make({ keep: false });
+test('a node with `storeForFriends: false` keeps nothing for members, and its own app has documents as before', async () => {
+  const home = await Household.make({ storeForFriends: false });
   const lines = new Lines(home.group);
   await lines.add('milk');
   const [ann, atAnn] = await home.join('Ann');

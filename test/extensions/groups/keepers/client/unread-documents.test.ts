@@ -11,7 +11,7 @@ describe.each(['both', 'the author'])('with a keeper that is a friend of %s', (f
     async (when) => {
       const world = new Timed(3);
       const [ann, bob] = await world.group('Ann', 'Bob');
-      const keeper = await world.device('Keeper', { keep: true });
+      const keeper = await world.device('Keeper', { storeForFriends: true });
       for (const friend of friendOf === 'both' ? [ann, bob] : [ann]) await friend.befriend(keeper);
       await world.settle();
       await bob.stop();

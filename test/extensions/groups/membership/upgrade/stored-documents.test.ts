@@ -20,7 +20,7 @@ async function hostedByBob(): Promise<{ world: Timed; bob: Device; cat: Device }
   const world = new Timed(2);
   const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
   await stopAll(bob, cat);
-  await bob.start({ keep: true });
+  await bob.start({ storeForFriends: true });
   await write(world, ann, 'milk');
   await stopAll(ann);
   await done(world, bob.trip.upgrade());
@@ -54,7 +54,7 @@ test('a member-hosted store outlasts the move of the last member and a restart, 
   const { world, bob, cat } = await hostedByBob();
   await startAll(world, cat, world.devices[0]!);
   await stopAll(...world.devices);
-  await bob.start({ keep: true });
+  await bob.start({ storeForFriends: true });
   expect(await read(world, await (await world.device('Dan')).join(bob))).toEqual(['milk']);
 });
 
@@ -154,7 +154,7 @@ test.each(['before', 'after'])(
     await done(world, bob.trip.remove(mal.id));
     await done(world, bob.trip.upgrade());
     if (when === 'before') await read(world, bob);
-    await keeper.start({ keep: true });
+    await keeper.start({ storeForFriends: true });
     await world.settle(120_000);
     expect(await read(world, bob)).toEqual(['milk']);
     const dan = await (await world.device('Dan')).join(bob);

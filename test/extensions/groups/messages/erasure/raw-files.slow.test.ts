@@ -200,7 +200,7 @@ test('an author edits and takes back messages beyond `latest`, and takes back pr
     await expect(hers.takeBack(id)).rejects.toMatchObject(refused);
   await shows(his, texts[0], 'mended', 'last', 'his', 'latest');
 
-  hers = await ann.group('trip', { keep: { messages: 7 } });
+  hers = await ann.group('trip', { retention: { messages: 7 } });
   await expect(hers.edit(pruned, 'too late')).rejects.toMatchObject(refused);
   await hers.takeBack(pruned);
   await expect(hers.takeBack(pruned)).rejects.toMatchObject(refused);

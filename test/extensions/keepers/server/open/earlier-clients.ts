@@ -27,7 +27,13 @@ export function closedLater<T extends (typeof opened)[number]>(one: T): T {
 
 export function relayOptions() {
   const place = { dir: newDir(), identity: createIdentity(), listen: 'ws://127.0.0.1:0' };
-  return { ...place, direct: false, keep: false, relay: 'anybody', storeForAnybody: { maxBytes: 2 ** 26 } } as const;
+  return {
+    ...place,
+    direct: false,
+    storeForFriends: false,
+    relay: 'anybody',
+    storeForAnybody: { maxBytes: 2 ** 26 },
+  } as const;
 }
 
 /** Ann, Bob and Cat. After they have met, no two are online together. */
@@ -62,7 +68,7 @@ export class Trio {
   }
 
   async #start(name: string, { addresses }: HearsayNode): Promise<HearsayNode> {
-    const options = { name, listen: 'ws://127.0.0.1:0', direct: false, keep: false, keepers: addresses };
+    const options = { name, listen: 'ws://127.0.0.1:0', direct: false, storeForFriends: false, keepers: addresses };
     return closedLater(await this.#create({ dir: `${this.#dir}/${name}`, ...options }));
   }
 }

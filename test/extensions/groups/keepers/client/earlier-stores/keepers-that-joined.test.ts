@@ -19,7 +19,7 @@ async function listAt({ node, trip }: Device) {
 async function leftAtKeeper() {
   const world = new Timed(3);
   const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
-  const keeper = await world.device('Keeper', { keep: true });
+  const keeper = await world.device('Keeper', { storeForFriends: true });
   for (const friend of [ann, bob, cat]) await friend.befriend(keeper);
   await world.settle();
   for (const device of [bob, cat]) await device.stop();
@@ -85,7 +85,7 @@ test.each([false, true])(
     await ann.stop();
     expect([bob.people.length, bob.texts]).toEqual([4, ['hello']]);
     if (isRestarted) await bob.stop().then(() => bob.start());
-    await keeper.start({ keep: true });
+    await keeper.start({ storeForFriends: true });
     const { items } = await listAt(bob);
     await world.settle();
     expect([bob.texts, items]).toEqual([['hello', 'only at the keeper'], ['tea']]);
