@@ -32,6 +32,12 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     return super.hasProfile(device) || this.#v1.lastOf(device, 'profile') !== undefined;
   }
 
+  /** No translated statement has the creator's name. */
+  override nameOf(person: PeerId): string {
+    const name = super.nameOf(person);
+    return name === person.slice(0, 8) ? this.#v1.nameOf(person) : name;
+  }
+
   override isSpare(device: PeerId): boolean {
     return super.isSpare(device) && !this.hasProfile(device);
   }

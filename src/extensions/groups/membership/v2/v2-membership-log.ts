@@ -35,6 +35,12 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     return this.#v1.lastOf(device, 'profile') !== undefined || this.roster.profileBy(device) !== undefined;
   }
 
+  /** No translated statement has the creator's name. */
+  override nameOf(person: PeerId): string {
+    const name = super.nameOf(person);
+    return name === person.slice(0, 8) ? this.#v1.nameOf(person) : name;
+  }
+
   isSpare(device: PeerId): boolean {
     // A device that has yet to update has only a v1 profile.
     return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
@@ -57,7 +63,8 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     });
     const isNews = this.roster.merge(statements);
     const isEarlierNews = this.#mergeV1(earlier.flatMap((one) => decodeV1Statement(one) ?? []));
-    if (isEarlierNews) this.roster.merge([], translateV1(this.#v1));
+    // The v1 statements may have brought the grants under which the others were signed.
+    if (isEarlierNews) this.roster.merge(statements, translateV1(this.#v1));
     const isChanged = isNews || isEarlierNews;
     if (isChanged) this.unused.clear();
     return isChanged;
