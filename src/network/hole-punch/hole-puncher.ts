@@ -4,11 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import {
-  withoutMdnsCandidates,
-  type EndpointDescription,
-  type Candidate,
-} from '../../transport/rtc/ice-dtls-parameters.ts';
+import type { EndpointDescription, Candidate } from '../../transport/rtc/ice-dtls-parameters.ts';
 import type { Connection, Transport } from '../../transport/transport.ts';
 import type { SignallingPort, SignallingMessage } from './signalling-agent.ts';
 
@@ -23,8 +19,6 @@ export interface HolePuncherPort {
   admits(peer: PeerId): boolean;
   /** The STUN servers from which to learn this node's public address. */
   stun(): readonly Candidate[];
-  /** Whether the peer accepts mDNS candidates. Link protocol v1 refuses a description that has one. */
-  acceptsMdnsNames(peer: PeerId): boolean;
   signal(word: SignallingMessage): void;
   /** Called with a direct connection. `begins`: whether this node initiates the handshake. */
   opened(peer: PeerId, connection: Connection, begins: boolean): void;
@@ -88,11 +82,7 @@ export class HolePuncher implements SignallingPort {
         isRetry: this.#failed.delete(peer),
         ...(offer !== undefined && { offer }),
         tell: async (end) => {
-          this.#port.signal({
-            peer,
-            number,
-            end: this.#port.acceptsMdnsNames(peer) ? end : withoutMdnsCandidates(end),
-          });
+          this.#port.signal({ peer, number, end });
           return offer === undefined ? answer : undefined;
         },
       });

@@ -17,7 +17,7 @@ import {
   type Inbound,
 } from './frames.ts';
 import { AnsweringSide, DiallingSide, type HandshakeSide, type HandshakeStep, type Party } from './handshake.ts';
-import { FIRST_VERSION, readRefusal } from './version-negotiation.ts';
+import { readRefusal } from './version-negotiation.ts';
 import { NONE, TAG_BYTES, type CipherState } from './noise-state.ts';
 
 /** Callbacks of a secure channel. They are never called synchronously from one of the channel's own methods. */
@@ -88,7 +88,7 @@ export class SecureChannel {
   readonly #reader = new ChannelFrameReader();
   #state: State = 'handshake';
   #peer: PeerId | undefined;
-  #version = FIRST_VERSION;
+  #version = 0;
   #staticKey = '';
   #sending: FrameCipher | undefined;
   #receiving: FrameCipher | undefined;
@@ -217,9 +217,9 @@ export class SecureChannel {
     this.#control({ type: 'resume', number });
   }
 
-  /** Tells the peer that another process has its identity. Link protocol v1 would end the link instead. */
+  /** Tells the peer that another process has its identity. */
   warnOfTwin(): void {
-    if (this.#version > FIRST_VERSION) this.#control({ type: 'twin' });
+    this.#control({ type: 'twin' });
   }
 
   /** Pauses or resumes reading from the connection. */

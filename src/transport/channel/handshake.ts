@@ -7,8 +7,8 @@
  *     3. dialler → responder: Noise message 3, with a certificate
  *
  * In its certificate, a node signs its Noise static key with its Ed25519 identity, which binds that key to its peer id.
- * The hello lists the dialler's link protocol versions. If version 2 is among them, the responder appends its own
- * version to its certificate. Any other bytes after a certificate are reserved for future versions.
+ * The hello lists the dialler's link protocol versions. The responder appends its own version to its certificate.
+ * Any other bytes after a certificate are reserved for future versions.
  *
  * The pattern is Noise XX, or XXpsk3 in a network with a password. Afterwards both sides have proved who they are, but
  * the dialler does not know yet whether the responder accepts the connection: the first encrypted frame tells it. This
@@ -22,7 +22,6 @@ import type { ChannelFault } from './failure-reasons.ts';
 import {
   clockSkewRefusal,
   encodeHello,
-  FIRST_VERSION,
   prologue,
   readHello,
   readRefusal,
@@ -102,7 +101,7 @@ export class DiallingSide implements HandshakeSide {
     const { peer } = verdict;
     if (this.#expected !== undefined && peer !== this.#expected) return failed('wrong-peer');
     const last = this.#handshake.writeMessage(this.#party.certificate);
-    const version = payload[CERTIFICATE_BYTES] ?? FIRST_VERSION;
+    const version = payload[CERTIFICATE_BYTES] ?? 0;
     const { remoteStatic = NONE } = this.#handshake;
     return { type: 'done', message: last, peer, version, remoteStatic, ...this.#handshake.split() };
   }
@@ -113,7 +112,7 @@ export class AnsweringSide implements HandshakeSide {
   readonly #party: Party;
   /** One for each accepted key. The key enters with message 3, so until then all write the same bytes. */
   #handshakes: readonly Handshake[] = [];
-  #version = FIRST_VERSION;
+  #version = 0;
 
   constructor(party: Party) {
     this.#party = party;
@@ -133,9 +132,8 @@ export class AnsweringSide implements HandshakeSide {
       newHandshake({ ...this.#party, network: { ...network, key } }, false, hello.offered, ephemeral),
     );
     if (this.#handshakes.some((one) => one.readMessage(hello.noise) === undefined)) return failed('not-hearsay');
-    this.#version = hello.offered.at(-1) ?? FIRST_VERSION;
-    // Nodes of link protocol v1 refuse a payload that holds more than a certificate.
-    const payload = this.#version === FIRST_VERSION ? certificate : concat([certificate, Uint8Array.of(VERSION)]);
+    this.#version = hello.offered.at(-1)!;
+    const payload = concat([certificate, Uint8Array.of(VERSION)]);
     return { type: 'reply', message: this.#handshakes.map((one) => one.writeMessage(payload))[0]! };
   }
 

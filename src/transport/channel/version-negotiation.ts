@@ -16,11 +16,8 @@ import { primitives } from '../../base/crypto/index.ts';
 import type { ChannelFault } from './failure-reasons.ts';
 import { TAG_BYTES } from './noise-state.ts';
 
-/** The link protocol versions that this node speaks, ascending. */
-export const VERSIONS: Uint8Array = Uint8Array.of(1, 2);
-
-/** Link protocol v1. Its nodes do not state their version when they answer, and refuse anything unknown. */
-export const FIRST_VERSION = 1;
+/** The link protocol versions that this node speaks, ascending. Version 3 only tells it from release 0.12. */
+export const VERSIONS: Uint8Array = Uint8Array.of(2, 3);
 
 /** The newest link protocol version that this node speaks. */
 export const VERSION: number = Math.max(...VERSIONS);
