@@ -26,8 +26,6 @@ const THROTTLE_MS = 50;
 const ANSWER_MS = 50;
 /** The largest awareness update: a payload of 64 KiB, less its signature, encryption overhead and kind. */
 const MAX_BYTES = 65_320;
-/** Awareness clocks above this are times in ms. Release 0.1 restarts at 0 whenever a document opens. */
-const FIRST_CLOCK = 1e12;
 /** The payload that asks the other devices for their awareness states. */
 const QUERY = null;
 /** The last awareness clock of each document that was open in this process. */
@@ -71,9 +69,9 @@ export class AwarenessSync {
       if (awareness.getLocalState() === null) this.#sendState();
       else this.#scheduleSend();
     };
-    // Yjs renews each state every 15 s. Only members on release 0.1 need that, and those who saw this cursor hide.
+    // Yjs renews each state every 15 s. Only the members who saw this cursor hide need that.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
-      if (!this.#isShown || group.hasLegacyMemberOnline) changed(changes, origin);
+      if (!this.#isShown) changed(changes, origin);
     };
     awareness.on('change', changed);
     awareness.on('update', renewed);
@@ -193,7 +191,6 @@ export class AwarenessSync {
       }
       // The device closed the document.
       this.#clients.delete(device);
-      if ((this.#awareness.meta.get(client)?.clock ?? 0) < FIRST_CLOCK) this.#awareness.meta.delete(client);
       return false;
     } catch {
       // A malformed update from a member is ignored.

@@ -149,11 +149,6 @@ export class GroupHandle<T = unknown> extends GroupContext implements Group<T> {
     return this.close();
   }
 
-  /** Whether a member's device that runs release 0.1 is online. */
-  get hasLegacyMemberOnline(): boolean {
-    return this.presence.detector.hasLegacy(this.port.clock.now());
-  }
-
   isOnlyOf(ours: readonly PeerId[]): boolean {
     return this.reported.people.every(({ devices }) => devices.every((device) => ours.includes(device)));
   }

@@ -51,8 +51,6 @@ export interface DocumentGroup
   readonly isReader: boolean;
   /** Makes the error that the app gets when the group's core refuses a command for the given reason. */
   refusal(reason: string): Error;
-  /** Whether a device of release 0.1 is online. It forgets ephemeral state that is not repeated every 15 s. */
-  readonly hasLegacyMemberOnline: boolean;
   readonly barrier: Pick<SyncBarrier, 'caughtUp'>;
 }
 

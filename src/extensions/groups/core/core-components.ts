@@ -253,9 +253,6 @@ export class CoreComponents {
       ...this.#signer('ephemeral'),
       maxRumorBytes: this.maxRumorBytes,
       give: (to, message) => this.packets.add(to, message, false),
-      learn: (statements) => {
-        if (this.membership.merge(statements.filter(this.#signer('statement').isGenuine))) this.sync.changed();
-      },
     };
     return new EphemeralMessages(port, this.saved.get(LAST_EPHEMERAL) as number | undefined, this.event.nowMs);
   }
@@ -278,7 +275,6 @@ export class CoreComponents {
         this.author.dropped(dropped);
         return dropped.filter(({ takeBack }) => takeBack === undefined);
       },
-      introduced: () => this.ephemeral.heartbeats.statementSigned(),
     });
   }
 }

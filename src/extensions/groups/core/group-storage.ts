@@ -27,7 +27,7 @@ export const LAST_EPHEMERAL = 'passing';
 export const MAILBOX_SECRET = 'letters';
 /** The database key of the schedule for key rotation, which notes since when the group uses its current secrets. */
 export const KEY_ROTATION = 'renewal';
-/** The key of a flag: some stored message has a form that release 0.1 cannot read. */
+/** The key of a flag: some stored message has a form that may be unreadable. */
 export const HAS_EXTENDED = 'later';
 
 /** A key that exists for each author who has written an entry of an app. */

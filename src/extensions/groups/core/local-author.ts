@@ -34,7 +34,7 @@ export interface LocalAuthorPort {
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal'>;
   readonly messageStore: Pick<MessageStore, 'take' | 'apps'>;
-  readonly sync: Pick<AntiEntropy, 'changed' | 'versionOf'>;
+  readonly sync: Pick<AntiEntropy, 'changed' | 'isNeighbour'>;
   readonly packets: Pick<PacketBatcher, 'add'>;
   readonly keepers: Pick<KeeperSelection, 'isAsking' | 'run' | 'askForSecrets'>;
   readonly membership: Pick<MembershipWriter, 'isIn' | 'rotateIfStale'>;

@@ -171,10 +171,6 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
     return this.has(id) || this.unused.has(id);
   }
 
-  newest(): readonly Uint8Array[] {
-    return [];
-  }
-
   /**
    * This device's `agree` and profile.
    * @param isOutdated forces a new profile

@@ -186,8 +186,6 @@ export interface MembershipLog {
   knows(id: string): boolean;
   /** Records that a peer sent these statements, for {@link knows}. Call it after {@link merge}. */
   noteReceived(ids: readonly string[]): void;
-  /** This device's newest statements that release 0.1 does not forward. Empty except in group protocol v1. */
-  newest(max: number): readonly Uint8Array[];
   /**
    * Adds statements whose signatures the caller has verified.
    * @returns whether anything changed

@@ -51,8 +51,6 @@ export interface MembershipWriterPort {
    * @returns the messages that stopped counting
    */
   changed(inside: readonly PeerId[]): readonly Entry[];
-  /** Called after this device has signed a statement that no user asked for, such as its profile. */
-  introduced(): void;
 }
 
 export class MembershipWriter {
@@ -424,7 +422,7 @@ export class MembershipWriter {
       if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));
       return (this.#boxPublicKey ??= boxPublicKeyOf(this.#boxSecretKey));
     };
-    if (this.publish(this.#members.introduce(profile, now(), key, hasAppEntries))) this.#port.introduced();
+    this.publish(this.#members.introduce(profile, now(), key, hasAppEntries));
     if (isFromBackup) keepers.askForSecrets();
   }
 

@@ -13,7 +13,7 @@ interface DirectPort {
   readonly our: PeerId;
   readonly members: MembershipLog;
   readonly log: Pick<MessageLog, 'summary' | 'lineOf'>;
-  readonly sync: Pick<AntiEntropy, 'versionOf'>;
+  readonly sync: Pick<AntiEntropy, 'isNeighbour'>;
 }
 
 export interface ReceiptsPort extends DirectPort {
@@ -28,7 +28,7 @@ export interface ReceiptsPort extends DirectPort {
  * @returns `undefined` if the author has other devices, which need the signed broadcast, or gets no receipt
  */
 export function directReceipt({ our, members, log, sync }: DirectPort, author: PeerId): readonly number[] | undefined {
-  if (!members.isIn(our) || !members.isIn(author) || sync.versionOf(author) === 1) return undefined;
+  if (!members.isIn(our) || !members.isIn(author) || !sync.isNeighbour(author)) return undefined;
   const { person } = members.members.get(author)!;
   let devices = 0;
   for (const member of members.members.values()) {

@@ -92,10 +92,6 @@ export class LazilyDecodedEntry implements Entry {
     return this.decoded.takeBack;
   }
 
-  get isExtended(): boolean {
-    return this.decoded.isExtended === true;
-  }
-
   get isUnreadable(): boolean {
     return this.decoded.isUnreadable === true;
   }

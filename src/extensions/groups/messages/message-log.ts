@@ -115,9 +115,7 @@ export interface Entry extends MessageFields {
   readonly isUnloaded?: boolean;
   /** Of an entry from disk, the same as plain data. */
   readonly decoded?: Entry;
-  /** True if release 0.1 cannot read the message. */
-  readonly isExtended?: boolean;
-  /** True if this release cannot read the message either. It is only stored and forwarded. */
+  /** True if this release cannot read the message. It is only stored and forwarded. */
   readonly isUnreadable?: boolean;
 }
 
@@ -146,7 +144,7 @@ export class MessageLog {
   count = 0;
   bytes = 0;
   #last = 0;
-  /** True if the log has a message that release 0.1 cannot read, so that its nodes need a filtered summary. */
+  /** True if the log has a message that this release cannot read. */
   hasExtended = false;
   /** How many of an author's missing messages only wait for their take-back. Each may be a gap beyond the limit. */
   blanksOf: (author: PeerId) => number = () => 0;
@@ -232,7 +230,7 @@ export class MessageLog {
     else if (number > line.high + 1) line.gaps = [...line.gaps, [line.high + 1, number - 1]];
     line.high = Math.max(line.high, number);
     this.#limitGaps(author, line);
-    this.hasExtended ||= entry.isExtended === true;
+    this.hasExtended ||= entry.isUnreadable === true;
     this.#last = Math.max(this.#last, entry.order);
     this.apps.fill(author, number);
     this.#witness(entry);
@@ -399,12 +397,12 @@ export class MessageLog {
     return dropped;
   }
 
-  /** The version vector. @param isLegacy true for release 0.1: messages that it cannot read are gaps */
-  summary(isLegacy: boolean = false): VersionVector {
+  /** The version vector. */
+  summary(): VersionVector {
     let room = MAX_SUMMARY_GAPS;
     return Object.fromEntries(
       [...this.#lines].map(([author, line]) => {
-        const gaps = isLegacy ? gapsForLegacy(line) : line.gaps;
+        const { gaps } = line;
         const count = Math.min(gaps.length, room, MAX_GAPS);
         room -= count;
         return [author, summaryOf(line, gaps, count)];
@@ -456,24 +454,21 @@ export class MessageLog {
   /**
    * The oldest messages that a member lacks, by author: as many as fit `maxBytes`, and at least one. The cut is at one
    * timestamp for all authors, so that the next delta rolls no object back.
-   * @param isLegacy omits the messages that release 0.1 cannot read
    */
-  missing(theirs: unknown, maxBytes: number, isLegacy: boolean = false): readonly Entry[] {
+  missing(theirs: unknown, maxBytes: number): readonly Entry[] {
     const byAuthor = new Map([...this.#lines.keys()].map((author) => [author, new Array<Entry>()]));
-    for (const entry of this.#oldestMissing(linesOf(theirs), maxBytes, isLegacy))
-      byAuthor.get(entry.author)!.push(entry);
+    for (const entry of this.#oldestMissing(linesOf(theirs), maxBytes)) byAuthor.get(entry.author)!.push(entry);
     return [...byAuthor.values()].flat();
   }
 
   /** Merges the authors' logs by timestamp. */
-  #oldestMissing(lines: ReadonlyMap<PeerId, Line>, maxBytes: number, isLegacy: boolean): readonly Entry[] {
+  #oldestMissing(lines: ReadonlyMap<PeerId, Line>, maxBytes: number): readonly Entry[] {
     const heads = [...this.#lines.keys()].flatMap((author) => this.#nextMissing(lines, author, 0) ?? []);
     const found: Entry[] = [];
     for (let bytes = 0; heads.length > 0;) {
       const entry = maxBy(heads, ({ order }) => -order)!;
       const next = this.#nextMissing(lines, entry.author, entry.number);
       heads.splice(heads.indexOf(entry), 1, ...(next === undefined ? [] : [next]));
-      if (isLegacy && entry.isExtended === true) continue;
       bytes += entry.signed.length;
       if (bytes > maxBytes && found.length > 0) return toEndOfBlock(found);
       found.push(entry);
@@ -528,12 +523,6 @@ function bytesOf(entry: Entry): number {
 /** Whether the line has the message, or had it before pruning. */
 function has({ floor, high, gaps }: Line, number: number): boolean {
   return number <= floor || (number <= high && !gaps.some(([from, to]) => from <= number && number <= to));
-}
-
-/** The gaps of a line, plus the messages that release 0.1 cannot read. */
-function gapsForLegacy({ gaps, entries }: StoredLine): readonly Range[] {
-  const hidden = entries.flatMap(({ number, isExtended }): Range[] => (isExtended === true ? [[number, number]] : []));
-  return joined([...gaps, ...hidden]);
 }
 
 /** Marks an author's messages up to `floor` as pruned, so that the gaps among them are no longer requested. */

@@ -382,13 +382,13 @@ function seen(given: Entry, seenAt: number): Entry {
   return { author, number, at, order, data, link, signed, seenAt };
 }
 
-function isRare({ origin, dense, takeBack, isBlank, isExtended, size }: Entry): boolean {
+function isRare({ origin, dense, takeBack, isBlank, isUnreadable, size }: Entry): boolean {
   return (
     dense !== undefined ||
     origin !== undefined ||
     takeBack !== undefined ||
     isBlank === true ||
-    isExtended === true ||
+    isUnreadable === true ||
     size !== undefined
   );
 }

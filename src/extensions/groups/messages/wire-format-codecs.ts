@@ -2,8 +2,7 @@
  * Codecs for the messages of a group: stored ones of v1 and v2, ephemeral ones, and those of anti-entropy. Malformed
  * input yields `undefined`, and no decoder throws.
  *
- * Members run different releases. So unknown fields are ignored, and signed bytes are never re-encoded. Release 0.1
- * is stricter, and refuses an unknown field. {@link Entry.isExtended} marks the messages that it cannot read.
+ * Members run different releases. So unknown fields are ignored, and signed bytes are never re-encoded.
  */
 import * as z from 'zod/mini';
 import { readHex, type PeerId } from '../../../base/ids.ts';
@@ -90,8 +89,7 @@ function inlineEntryOf(signed: Uint8Array, isTimed: boolean): Entry | undefined 
   const entry = entryIn(body, body[2], signed, LINK_BYTES);
   if (entry === undefined) return undefined;
   const dense = entry.isUnreadable === true ? undefined : denseDataOf(signed, heapBefore, inlineDecoderOf);
-  const isExtended = isTimed && body.length !== 4;
-  return withDense(isExtended ? { ...entry, order: entry.at, isExtended } : entry, dense?.keep(entry.data));
+  return withDense(isTimed && body.length !== 4 ? { ...entry, order: entry.at } : entry, dense?.keep(entry.data));
 }
 
 function inlineDecoderOf(signed: Uint8Array): () => unknown {
@@ -144,7 +142,7 @@ export function entryIn(
   if (!isNatural(number) || number === 0) return undefined;
   const author = authorOf(signed);
   if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== linkBytes))
-    return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isExtended: true, isUnreadable: true };
+    return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isUnreadable: true };
   // A body of four fields was signed under v1, before the group's upgrade, and sorts by its time.
   const order = body.length === 4 ? at : orderOf(count, at);
   const entry: Writable<Entry> = new DecodedEntry({ author, number, at, order, data, signed }, link);
@@ -252,7 +250,7 @@ function isNatural(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** Packs several encoded sync messages into one. Sync version 1 reads no packets, so a single message stays bare. */
+/** Packs several encoded sync messages into one. A single message stays bare. */
 export function packetOf(messages: readonly Uint8Array[]): Uint8Array {
   return messages.length === 1 ? messages[0]! : encodePayload({ type: 'packet', messages });
 }

@@ -22,8 +22,6 @@ import { MAX_KIND_CHARACTERS, ephemeralOf, type EphemeralMessage } from '../mess
 
 /** The limiter's key for all unknown authors, who share one rate limit. */
 const SOMEBODY = 'somebody';
-/** An upper bound on the bytes that signing and encrypting add to a message. */
-const ENVELOPE_BYTES = 256;
 /** The name of the unrequested `give` in which a device that comes online gets the last heartbeats of all others. */
 export const HEARTBEATS = 'signs';
 /** Heartbeats and receipts pass an embargo, or members would take this device for offline. */
@@ -35,15 +33,13 @@ export interface EphemeralMessagesPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Keyring;
-  readonly sync: Pick<AntiEntropy, 'neighbours' | 'speaks'>;
+  readonly sync: Pick<AntiEntropy, 'neighbours'>;
   sign(body: unknown): Uint8Array;
   isGenuine(bytes: Uint8Array): boolean;
   isEmbargoed(): boolean;
   /** The effects of the current event. */
   outcome(): EventOutcome;
   give(to: PeerId, message: SyncMessage): void;
-  /** Verifies and merges the membership statements that a heartbeat carried, as it may under group protocol v1. */
-  learn(statements: readonly Uint8Array[]): void;
 }
 
 export class EphemeralMessages {
@@ -91,15 +87,11 @@ export class EphemeralMessages {
 
   /** Broadcasts a heartbeat, with the number of this device's last stored message. */
   sendHeartbeat(shown: unknown, plan: HeartbeatPlan | undefined, nowMs: number): void {
-    const { our, sync, maxRumorBytes } = this.#port;
+    const { our, sync } = this.#port;
     const status = this.#port.isEmbargoed() ? this.#status : shown;
     const heartbeat = this.heartbeats.next(our, status, plan, sync.neighbours);
-    // Beside a large status, statements wait for a later heartbeat. Neighbours get them by anti-entropy anyway.
-    const fits = !('statements' in heartbeat) || encodePayload(heartbeat).length + ENVELOPE_BYTES <= maxRumorBytes;
-    const isRoutine = plan?.isRoutine === true && !('statements' in heartbeat) && isSame(status, this.#status);
-    this.send('here', fits ? heartbeat : { ...heartbeat, statements: undefined }, nowMs, isRoutine);
+    this.send('here', heartbeat, nowMs, plan?.isRoutine === true && isSame(status, this.#status));
     this.#status = status;
-    if (fits && this.#port.outcome().published.length > 0) this.heartbeats.sent();
   }
 
   /**
@@ -113,7 +105,7 @@ export class EphemeralMessages {
     const { author, kind } = ephemeral;
     const isMember = members.isIn(author);
     if (isMember && kind === 'gone') this.heartbeats.left(author);
-    const teller = isMember && kind === 'here' ? this.#receiveHeartbeat(ephemeral, nowMs) : undefined;
+    const teller = isMember && kind === 'here' ? this.heartbeats.receive(ephemeral, nowMs) : undefined;
     this.#notify({ type: 'now', message: ephemeral });
     if (teller !== our || !members.mayRead(author)) return true;
     const heartbeats = encodePayload(this.heartbeats.all(author, nowMs));
@@ -130,7 +122,7 @@ export class EphemeralMessages {
         !this.heartbeats.isNewer(ephemeral)
       )
         continue;
-      this.#receiveHeartbeat(ephemeral, nowMs);
+      this.heartbeats.receive(ephemeral, nowMs);
       this.#notify({ type: 'now', message: { ...ephemeral, kind: 'told' } });
     }
   }
@@ -141,15 +133,6 @@ export class EphemeralMessages {
     // The clocks of unknown authors differ, so their numbers cannot be compared, and only the rate is limited.
     if (!members.members.has(author)) return this.#limiter.admits(SOMEBODY, nowMs, nowMs);
     return members.isIn(author) && this.#limiter.admits(author, number, nowMs);
-  }
-
-  /** Applies a member's heartbeat. @returns the neighbour that its author asks for the list of online devices */
-  #receiveHeartbeat(ephemeral: EphemeralMessage, nowMs: number): unknown {
-    const { version, statements, teller } = this.heartbeats.receive(ephemeral, nowMs);
-    this.#port.sync.speaks(ephemeral.author, version);
-    const unknown = statements.filter((one) => !this.#port.members.knows(this.#port.members.idOf(one)));
-    if (unknown.length > 0) this.#port.learn(unknown);
-    return teller;
   }
 
   #notify(update: GroupUpdate): void {

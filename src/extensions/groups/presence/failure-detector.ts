@@ -3,8 +3,7 @@
  * (docs/protocol/ephemeral.md). Sans-I/O.
  *
  *   - Each heartbeat announces the deadline of the next. The interval grows with the number of online devices, so an
- *     idle group costs each device the same, whatever its size. Release 0.1 expects a heartbeat every 10 s, and
- *     while such a device is online, all keep to that.
+ *     idle group costs each device the same, whatever its size.
  *   - In a silent group, the interval backs off to a minute. A link that ends still shows at once.
  *   - A device whose heartbeat is overdue is asked for one, and is offline only if it does not answer. So a hidden
  *     browser tab stays online even if its timers are throttled, since messages still wake it.
@@ -12,14 +11,12 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 
-/** The heartbeat interval, in ms, in a small group and while a device of release 0.1 is online. */
+/** The heartbeat interval, in ms, in a small group. */
 const HEARTBEAT_MS = 10_000;
 /** After this long without messages a group is silent, and its heartbeats back off to this interval (our choice). */
 const SILENT_MS = 60_000;
 /** The interval of a group's tick, which checks whether a heartbeat is due, in ms. */
 export const TICK_MS: number = HEARTBEAT_MS / 2;
-/** A device of release 0.1 is offline after this long without a heartbeat, in ms: two may get lost. */
-const LEGACY_ALIVE_MS: number = 2.5 * HEARTBEAT_MS;
 /** The mean gap between the heartbeats of all devices of a large group, in ms (our choice: 10 KB a minute). */
 const APART_MS = 2_000;
 /** The longest interval that a heartbeat may announce, in ms: 256 devices need 8.5 minutes. */
@@ -32,8 +29,6 @@ const LATE_MS: number = 2 * JITTER_MS;
 export const ANSWER_MS = 4_500;
 /** The most probes in a heartbeat. If more devices are late, this one was away, and asks a neighbour instead. */
 const MAX_ASKED = 4;
-/** A newcomer of release 0.1 gets a heartbeat from every device, in groups up to this size (our choice). */
-const MAX_ANSWERS = 8;
 /** The most devices that are tracked: more than a group has. */
 const MAX_DEVICES = 1_024;
 
@@ -47,7 +42,7 @@ export interface HeartbeatPlan {
   readonly isNew: boolean;
   /**
    * True if the heartbeat is sent only because it is due. A device that misses it probes, so it needs no second path.
-   * An answer does, and so does every heartbeat while a device of release 0.1 is online, which never probes.
+   * An answer does.
    */
   readonly isRoutine?: boolean;
   /** Present while all pages of this device are hidden. */
@@ -58,8 +53,8 @@ interface LastHeartbeat {
   atMs: number;
   readonly status: unknown;
   readonly isPageHidden: boolean;
-  /** The announced interval, in ms. `undefined` for release 0.1, which announces none. */
-  readonly nextMs: number | undefined;
+  /** The announced interval, in ms. */
+  readonly nextMs: number;
   /** The time from which the device's next heartbeat is overdue, in ms. */
   lateMs: number;
   /** When any member probed the device, in ms. */
@@ -87,18 +82,15 @@ export class FailureDetector {
 
   /** Notes a device's heartbeat. @returns whether this device must answer with a heartbeat */
   receive(device: PeerId, data: unknown, nowMs: number): boolean {
-    const wasAway = !this.isOnline(device, nowMs);
-    const { nextMs } = this.came(device, data, nowMs);
-    // A newcomer of release 0.1 gets no list of online devices, so each device answers it.
-    const isWaiting = wasAway && nextMs === undefined && this.#heartbeats.size <= MAX_ANSWERS;
+    this.came(device, data, nowMs);
     const { asks } = fieldsOf(data);
-    if (!Array.isArray(asks)) return isWaiting;
+    if (!Array.isArray(asks)) return false;
     const asked = asks.slice(0, MAX_ASKED) as readonly PeerId[];
     this.#ask(asked, nowMs);
     const isAnswered = !this.#wasRoutine && this.#sentMs !== undefined && Math.abs(nowMs - this.#sentMs) < JITTER_MS;
     const mustAnswer = asked.includes(this.#our) && !isAnswered;
     this.#hasNews ||= mustAnswer;
-    return isWaiting || mustAnswer;
+    return mustAnswer;
   }
 
   /** Notes a device as online, by a heartbeat that it sent or that a neighbour has forwarded. */
@@ -110,7 +102,7 @@ export class FailureDetector {
       atMs: nowMs,
       status,
       isPageHidden: hidden === true,
-      nextMs: isPlanned ? nextMs : undefined,
+      nextMs: isPlanned ? nextMs : HEARTBEAT_MS,
       lateMs: nowMs + (isPlanned ? nextMs : HEARTBEAT_MS) + LATE_MS,
       askedMs: undefined,
     };
@@ -175,7 +167,7 @@ export class FailureDetector {
     const sinceMs = isNew || this.#sentMs === undefined ? 0 : nowMs - this.#sentMs;
     this.#nextMs = Math.max(HEARTBEAT_MS, Math.min(2 * sinceMs, this.#intervalMs(nowMs)));
     this.#sentMs = nowMs;
-    this.#wasRoutine = sinceMs >= TICK_MS && late.length === 0 && !this.#hasNews && !this.hasLegacy(nowMs);
+    this.#wasRoutine = sinceMs >= TICK_MS && late.length === 0 && !this.#hasNews;
     this.#hasNews = false;
     return {
       nextMs: this.#nextMs,
@@ -190,18 +182,12 @@ export class FailureDetector {
     this.#followClock(nowMs);
     const heartbeat = this.#heartbeats.get(device);
     if (heartbeat === undefined) return false;
-    if (heartbeat.nextMs === undefined) return nowMs < heartbeat.atMs + LEGACY_ALIVE_MS;
     return heartbeat.askedMs === undefined || nowMs < heartbeat.askedMs + ANSWER_MS;
   }
 
   /** Whether a device is online, and has not said that its pages are hidden. */
   isWatching(device: PeerId, nowMs: number): boolean {
     return this.isOnline(device, nowMs) && this.#heartbeats.get(device)?.isPageHidden === false;
-  }
-
-  /** Whether a device of release 0.1 is online. It forgets ephemeral state that is not repeated. */
-  hasLegacy(nowMs: number): boolean {
-    return [...this.#heartbeats].some(([device, { nextMs }]) => nextMs === undefined && this.isOnline(device, nowMs));
   }
 
   /** The latest status among a person's devices. `undefined` if all of them are offline. */
@@ -212,12 +198,8 @@ export class FailureDetector {
     return heartbeats.sort((a, b) => a.atMs - b.atMs).at(-1);
   }
 
-  /**
-   * The longest heartbeat interval, in ms. It grows with silence and with the online devices, unless one runs release
-   * 0.1, which expects a fixed interval.
-   */
+  /** The longest heartbeat interval, in ms. It grows with silence and with the online devices. */
   #intervalMs(nowMs: number): number {
-    if (this.hasLegacy(nowMs)) return HEARTBEAT_MS;
     const online = [...this.#heartbeats.keys()].filter((device) => this.isOnline(device, nowMs));
     return Math.max(nowMs - this.#activeMs < SILENT_MS ? HEARTBEAT_MS : SILENT_MS, APART_MS * (online.length + 1));
   }
@@ -231,8 +213,8 @@ export class FailureDetector {
 
   /** The devices whose heartbeat is overdue, and that no member has probed yet. */
   #late(nowMs: number): readonly PeerId[] {
-    return [...this.#heartbeats].flatMap(([device, { nextMs, lateMs, askedMs }]) =>
-      nextMs !== undefined && askedMs === undefined && nowMs >= lateMs ? [device] : [],
+    return [...this.#heartbeats].flatMap(([device, { lateMs, askedMs }]) =>
+      askedMs === undefined && nowMs >= lateMs ? [device] : [],
     );
   }
 

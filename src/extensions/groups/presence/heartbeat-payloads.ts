@@ -2,14 +2,9 @@
  * Builds and reads the content of heartbeats: the user's status, the sequence number of the device's last message, and
  * the version of anti-entropy that the device speaks. Sans-I/O.
  *
- * Nodes of release 0.1 (group protocol v1) do not forward membership statements that they cannot parse, but they do
- * forward heartbeats. So in a v1 group, a device also puts its newest such statements in its heartbeats, which reach
- * all online members.
- *
  * A device that comes online asks one neighbour for the latest heartbeat of every online device.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { isBytes } from '../../../base/util/is-bytes.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -18,10 +13,6 @@ import { PART_BYTES } from '../sync/summaries.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import { SYNC_VERSION } from '../sync/anti-entropy.ts';
 
-/** The most statements in one heartbeat (our choice: with 4 KiB each, they leave room for the status). */
-const MAX_STATEMENTS = 4;
-/** How often one member's heartbeats may deliver statements, in ms (our choice: each costs as much as a new member). */
-const STATEMENTS_EVERY_MS = 5_000;
 /** The most heartbeats that are retained: as many as a v1 or v2 group has devices. */
 const MAX_HEARTBEATS = 256;
 
@@ -34,18 +25,15 @@ interface StoredHeartbeat {
 
 export class HeartbeatPayloads {
   readonly #log: MessageLog;
-  readonly #members: Pick<MembershipLog, 'members' | 'newest'>;
+  readonly #members: Pick<MembershipLog, 'members'>;
   /** The last message numbers that members have claimed in heartbeats since the last tick. */
   readonly #claims = new Map<PeerId, number>();
-  /** When each member's statements were last accepted, in ms. A member not listed here has yet to get this device's. */
-  readonly #statementsTakenMs = new Map<PeerId, number>();
   /** The claimed number for which each member's gaps were last requested. Numbers that a restore skipped stay a gap. */
   readonly #searched = new Map<PeerId, number>();
   /** The last heartbeat of each device, this one included. */
   readonly #latest = new Map<PeerId, StoredHeartbeat>();
-  #hasUnsentStatements = true;
 
-  constructor(log: MessageLog, members: Pick<MembershipLog, 'members' | 'newest'>) {
+  constructor(log: MessageLog, members: Pick<MembershipLog, 'members'>) {
     this.#log = log;
     this.#members = members;
   }
@@ -60,7 +48,6 @@ export class HeartbeatPayloads {
     plan?: HeartbeatPlan,
     neighbours: readonly PeerId[] = [],
   ): Readonly<Record<string, unknown>> {
-    const statements = this.#hasUnsentStatements ? this.#members.newest(MAX_STATEMENTS) : [];
     return {
       status,
       high: this.#log.high(our),
@@ -69,40 +56,15 @@ export class HeartbeatPayloads {
       ...(plan && plan.asks.length > 0 && { asks: plan.asks }),
       ...(plan?.isNew === true && neighbours.length > 0 && { teller: neighbours[0] }),
       ...(plan?.isPageHidden && { hidden: true }),
-      ...(statements.length > 0 && { statements }),
     };
   }
 
-  /** Call it once the heartbeat from {@link next} is sent, so that the next one omits the statements. */
-  sent(): void {
-    this.#hasUnsentStatements = false;
-  }
-
-  /** Call it when this device has signed a statement, so that its next heartbeat carries it. */
-  statementSigned(): void {
-    this.#hasUnsentStatements = true;
-  }
-
-  /**
-   * Notes a member's heartbeat.
-   * @returns its sync version, its statements (at most every few seconds), and the neighbour that it asks for the
-   *   online devices
-   */
-  receive(
-    heartbeat: EphemeralMessage,
-    nowMs: number,
-  ): { readonly version: number; readonly statements: readonly Uint8Array[]; readonly teller: unknown } {
-    const { author, data } = heartbeat;
-    const { high, version, statements, teller } = fieldsOf(data);
+  /** Notes a member's heartbeat. @returns the neighbour that it asks for the online devices */
+  receive(heartbeat: EphemeralMessage, nowMs: number): unknown {
+    const { high, teller } = fieldsOf(heartbeat.data);
     this.remember(heartbeat, nowMs);
-    if (typeof high === 'number') this.#claims.set(author, high);
-    if (typeof version !== 'number') return { version: 1, statements: [], teller };
-    const takenMs = this.#statementsTakenMs.get(author);
-    this.#hasUnsentStatements ||= takenMs === undefined;
-    const isTaken = Array.isArray(statements) && Math.abs(nowMs - (takenMs ?? 0)) >= STATEMENTS_EVERY_MS;
-    this.#statementsTakenMs.set(author, isTaken ? nowMs : (takenMs ?? 0));
-    const list: readonly unknown[] = isTaken ? statements.slice(0, MAX_STATEMENTS) : [];
-    return { version, statements: list.filter(isBytes), teller };
+    if (typeof high === 'number') this.#claims.set(heartbeat.author, high);
+    return teller;
   }
 
   /** Retains a heartbeat until the device's next one is due. */

@@ -14,21 +14,9 @@
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { OverdueWants } from './overdue-wants.ts';
-import {
-  asRecord,
-  inParts,
-  isRecord,
-  isSame,
-  merged,
-  changedFields,
-  PART_BYTES,
-  pick,
-  short,
-  UNKNOWN,
-  versionIn,
-} from './summaries.ts';
+import { asRecord, inParts, isSame, merged, changedFields, PART_BYTES, short, UNKNOWN } from './summaries.ts';
 
-/** The version of the sync messages, not of the group protocol. Release 0.1 speaks version 1, and names none. */
+/** The version of the sync messages, not of the group protocol. Release 0.12 takes a neighbour that names none for version 1. */
 export const SYNC_VERSION = 2;
 
 /**
@@ -55,17 +43,11 @@ export interface Replica {
 }
 
 /**
- * A set, whose summary lists its ids. From sync version 2 on, a `have` names only the new ids, as the fields of a
+ * A set, whose summary lists its ids. A `have` names only the new ids, as the fields of a
  * record. A `want` names the missing ids likewise, unless the list of those present is shorter.
  */
 export interface SetReplica extends Replica {
   readonly isSet: true;
-}
-
-/** A replica with data that release 0.1 cannot read. */
-export interface VersionedReplica extends Replica {
-  /** A view without the data that release 0.1 cannot read. `undefined` if there are none now. */
-  forLegacy(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
 /** A replica whose deltas and summaries may be partial. */
@@ -91,7 +73,7 @@ export interface AskedReplica extends Replica {
   exhausted?(): void;
 }
 
-type AnyReplica = Replica | SetReplica | VersionedReplica | AskedReplica;
+type AnyReplica = Replica | SetReplica | AskedReplica;
 
 export type SyncMessage =
   /** To a new neighbour: the hash of all summaries, the user's status, and `tips`, by which it detects a fork. */
@@ -156,10 +138,6 @@ interface Neighbour {
   hellos: number;
   /** The ticks until this device repeats its `hello`. 0 once it has done so, or has received one. */
   helloTicks: number;
-  /** The neighbour's sync version. It is 1 until the neighbour names another. */
-  version: number;
-  /** The replicas that are not open here, of which the neighbour is to be told once it announces version 2. */
-  readonly untold: string[];
   /** The hash in the neighbour's `hello`, until the summaries behind it are known. */
   hash: string | undefined;
   /** The neighbour's summaries, by replica name. */
@@ -190,8 +168,6 @@ interface Asked {
 const MAX_EARLY = 16;
 /** Ticks to wait for a neighbour's first `hello` (our choice: 10 to 15 s, since it may wait for a tick itself). */
 const HELLO_TICKS = 3;
-/** The bound on the names in a neighbour's `untold`, in characters (our choice: a few hundred Yjs documents). */
-const MAX_UNTOLD_CHARACTERS = 16_384;
 const ASK_FOR_ALL: SyncMessage = { type: 'want', name: '', summary: { version: SYNC_VERSION } };
 
 export class AntiEntropy {
@@ -235,10 +211,10 @@ export class AntiEntropy {
     }
   }
 
-  /** Whether a neighbour is known not to have this replica open. Sync version 1 does not reveal that. */
+  /** Whether a neighbour is known not to have this replica open. */
   lacks(peer: PeerId, name: string): boolean {
     const neighbour = this.#neighbours.get(peer);
-    return neighbour?.isKnown === true && neighbour.version > 1 && !neighbour.has.has(name);
+    return neighbour?.isKnown === true && !neighbour.has.has(name);
   }
 
   /** The summary of a replica that a neighbour last announced. `undefined` if it does not have the replica open. */
@@ -306,28 +282,8 @@ export class AntiEntropy {
     return Object.fromEntries(all.filter(([, summary]) => summary !== undefined));
   }
 
-  /** The version of anti-entropy that a neighbour speaks. It is taken to be 1 until the neighbour announces another. */
-  versionOf(peer: PeerId): number {
-    return this.#neighbours.get(peer)?.version ?? 1;
-  }
-
-  /** Notes the version of anti-entropy that a neighbour has announced in a heartbeat. */
-  speaks(peer: PeerId, version: number): void {
-    const neighbour = this.#neighbours.get(peer);
-    if (neighbour === undefined || neighbour.version === version) return;
-    this.#setVersion(neighbour, version);
-    // Until now the neighbour has had only the summaries for sync version 1, which omit some data.
-    const hidden = [...this.#replicas].filter(([, replica]) => forLegacy(replica) !== undefined);
-    if (hidden.length > 0)
-      this.#sendHave(peer, Object.fromEntries(hidden.map(([name, { summary }]) => [name, summary()])));
-  }
-
-  /** The version may arrive late. Only from version 2 on do neighbours say which replicas are closed, so catch up. */
-  #setVersion(neighbour: Neighbour, version: number): void {
-    if (neighbour.version === version) return;
-    neighbour.version = version;
-    if (neighbour.isKnown) this.#port.reviewed();
-    for (const name of neighbour.untold.splice(0)) if (!this.#replicas.has(name)) this.#sendGone(neighbour, name);
+  isNeighbour(peer: PeerId): boolean {
+    return this.#neighbours.has(peer);
   }
 
   left(peer: PeerId, nowMs: number): void {
@@ -384,8 +340,7 @@ export class AntiEntropy {
       this.#release(name);
       this.#neighbours.get(peer)?.overdue.timedOut(name, hasSkipped === true);
       this.#isHeldUp ||= this.#first.includes(name);
-      // Sync version 1 has no asked replicas, and never answers for one.
-      this.#comesLast(peer, this.versionOf(peer) === 1 && isAsked(this.#replicas.get(name)) ? name : undefined);
+      this.#comesLast(peer);
     }
     this.#askEachForAll();
     this.#ask(nowMs);
@@ -440,8 +395,6 @@ export class AntiEntropy {
       isMet: false,
       hellos: 0,
       helloTicks: HELLO_TICKS,
-      version: 1,
-      untold: [],
       hash: undefined,
       has: new Map(),
       isKnown: false,
@@ -483,7 +436,6 @@ export class AntiEntropy {
 
   #onWant(from: PeerId, neighbour: Neighbour, { name, summary }: MessageOf<'want'>): void {
     if (name === '') {
-      this.#setVersion(neighbour, versionIn(summary));
       if (!neighbour.isServed) this.#sendHave(from, this.#summaries);
       neighbour.isServed = true;
       return;
@@ -607,7 +559,7 @@ export class AntiEntropy {
   #askFor(name: string, nowMs: number): void {
     const replica = this.#replicas.get(name);
     if (replica === undefined || this.#asked.has(name)) return;
-    for (const [peer, { has, version }] of this.#neighbours) {
+    for (const [peer, { has }] of this.#neighbours) {
       const { summary, unmerged } = has.get(name) ?? {};
       if (unmerged === undefined) continue;
       if (unmerged !== UNKNOWN && !replica.lacks(unmerged)) {
@@ -621,36 +573,19 @@ export class AntiEntropy {
         continue;
       }
       this.#asked.set(name, { peer, parts: [], untilMs: nowMs + TIMEOUT_MS });
-      return this.#port.send(peer, {
-        type: 'want',
-        name,
-        summary: requestFor(replica, version === 1 ? UNKNOWN : unmerged),
-      });
+      return this.#port.send(peer, { type: 'want', name, summary: requestFor(replica, unmerged) });
     }
     if (isAsked(replica)) replica.exhausted?.();
   }
 
-  /** Sends `null` for a replica that is not open here, except to sync version 1, which would take it for a summary. */
-  #sendGone({ peer, version, untold }: Neighbour, name: string): void {
-    if (version > 1) this.#port.send(peer, { type: 'have', summaries: { [name]: null } });
-    else if (untold.join().length < MAX_UNTOLD_CHARACTERS) untold.push(name);
+  /** Sends `null` for a replica that is not open here. */
+  #sendGone({ peer }: Neighbour, name: string): void {
+    this.#port.send(peer, { type: 'have', summaries: { [name]: null } });
   }
 
   /** Sends summaries in several messages if needed, since those of a thousand documents do not fit one. */
   #sendHave(to: PeerId, summaries: Readonly<Record<string, unknown>>): void {
-    const isLegacy = this.#neighbours.get(to)?.version === 1;
-    for (const part of inParts(isLegacy ? this.#forLegacy(summaries) : summaries))
-      this.#port.send(to, { type: 'have', summaries: part });
-  }
-
-  #forLegacy(summaries: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-    return Object.fromEntries(
-      Object.entries(summaries).map(([name, summary]) => {
-        const replica = this.#replicas.get(name);
-        const all = (forLegacy(replica) ?? replica)?.summary();
-        return [name, isRecord(all) && isRecord(summary) ? pick(all, Object.keys(summary)) : all];
-      }),
-    );
+    for (const part of inParts(summaries)) this.#port.send(to, { type: 'have', summaries: part });
   }
 
   /** Answers a neighbour's `want`s with as many `give` messages as the flow-control window allows. */
@@ -670,8 +605,7 @@ export class AntiEntropy {
   }
 
   #partsFor(to: PeerId, name: string, theirs: unknown): SyncMessage[] {
-    const all = this.#port.mayHave(to, name) ? this.#replicas.get(name) : undefined;
-    const replica = (this.#neighbours.get(to)?.version === 1 ? forLegacy(all) : undefined) ?? all;
+    const replica = this.#port.mayHave(to, name) ? this.#replicas.get(name) : undefined;
     const bytes = replica?.missing(theirs, DELTA_BYTES) ?? new Uint8Array(0);
     if (bytes.length <= MAX_DELTA_BYTES) return partsOf(name, bytes);
     this.#port.tooLarge(name);
@@ -720,8 +654,4 @@ function isAsked(replica: AnyReplica | undefined): replica is AskedReplica {
 
 function isSet(replica: AnyReplica): replica is SetReplica {
   return 'isSet' in replica;
-}
-
-function forLegacy(replica: AnyReplica | undefined): Pick<Replica, 'summary' | 'missing'> | undefined {
-  return replica !== undefined && 'forLegacy' in replica ? replica.forLegacy() : undefined;
 }

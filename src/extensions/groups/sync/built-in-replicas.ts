@@ -9,7 +9,7 @@ import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { AUTHOR_BYTES, hasValidSignature, type Keyring } from '../keys/keyring.ts';
 import { isRecord } from './summaries.ts';
-import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './anti-entropy.ts';
+import type { PartialReplica, Replica, SetReplica } from './anti-entropy.ts';
 import { listOf } from '../messages/wire-format-codecs.ts';
 
 /** The most statements merged from one delta: more than 256 devices need. Each costs a signature check. */
@@ -78,18 +78,11 @@ export function logReplica(
   log: MessageLog,
   read: (list: readonly Uint8Array[]) => readonly Entry[],
   take: (entry: Entry) => boolean,
-): VersionedReplica {
+): Replica {
   return {
     summary: () => log.summary(),
     lacks: (theirs) => log.lacks(theirs),
     missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes))),
-    forLegacy: () =>
-      log.hasExtended
-        ? {
-            summary: () => log.summary(true),
-            missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes, true))),
-          }
-        : undefined,
     merge: (bytes) => read(withAuthors(listOf(bytes, viewsIn))).filter(take).length > 0,
   };
 }

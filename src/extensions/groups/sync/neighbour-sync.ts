@@ -69,7 +69,6 @@ export class NeighbourSync {
       poll: (peer) => this.sync.missed(['log'], event.nowMs, [peer]),
     });
     this.packets = new PacketBatcher({
-      isLegacy: (peer) => this.sync.versionOf(peer) === 1,
       send: (to, content, hasDelta) => {
         const sealed = ring.seal('sync', content);
         return sealed !== undefined && event.outcome.unicasts.push({ to, sealed, hasDelta }) > 0;

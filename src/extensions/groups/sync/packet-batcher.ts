@@ -9,8 +9,6 @@ import type { SyncMessage } from './anti-entropy.ts';
 import { packetOf } from '../messages/wire-format-codecs.ts';
 
 export interface PacketsPort {
-  /** Whether the neighbour speaks version 1 of anti-entropy, which cannot read packets of several messages. */
-  isLegacy(peer: PeerId): boolean;
   /**
    * Encrypts and queues a packet, and returns whether it could.
    * @param hasDelta if true, call {@link PacketBatcher.delivered} once it has arrived
@@ -47,7 +45,6 @@ export class PacketBatcher {
     next.messages.push(bytes);
     next.bytes += bytes.length + OVERHEAD_BYTES;
     if (hasDelta) next.parts += 1;
-    if (this.#port.isLegacy(to)) this.send(to);
   }
 
   /** Notes that the oldest packet with delta parts has arrived. @returns the number of its parts */

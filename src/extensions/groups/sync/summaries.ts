@@ -73,13 +73,6 @@ export function short(summary: unknown): unknown {
   return Array.isArray(summary) && sizeOf(summary) > PART_BYTES ? cut(summary)[0] : summary;
 }
 
-export function pick(
-  record: Readonly<Record<string, unknown>>,
-  fields: readonly string[],
-): Readonly<Record<string, unknown>> {
-  return Object.fromEntries(fields.flatMap((field) => (field in record ? [[field, record[field]]] : [])));
-}
-
 /** The fields of a record that changed. Any other summary is returned whole. */
 export function changedFields(before: unknown, now: unknown): unknown {
   if (!isRecord(before) || !isRecord(now)) return now;
@@ -101,10 +94,4 @@ export function isSame(a: unknown, b: unknown): boolean {
     one.length === other.length &&
     one.every(([field, value], i) => field === other[i]![0] && isSame(value, other[i]![1]))
   );
-}
-
-/** The sync version in a request for all summaries. Version 1 sends `null`. */
-export function versionIn(summary: unknown): number {
-  const version = isRecord(summary) ? summary['version'] : undefined;
-  return typeof version === 'number' ? version : 1;
 }

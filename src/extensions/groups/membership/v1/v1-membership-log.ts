@@ -97,10 +97,6 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return new Map(some.map(({ id, signed }) => [id, signed]));
   }
 
-  newest(max: number): readonly Uint8Array[] {
-    return this.extendedBy(this.#our, max).map(({ signed }) => signed);
-  }
-
   merge(signed: readonly Uint8Array[]): boolean {
     return this.learn(signed.flatMap((one) => decodeV1Statement(one) ?? []));
   }

@@ -191,17 +191,6 @@ export class V1Roster {
       .at(-1);
   }
 
-  /** The device's newest statements that release 0.1 does not forward. */
-  extendedBy(device: PeerId, max: number): readonly SignedV1Statement[] {
-    return this.statements
-      .filter(
-        (one): one is SignedV1Statement<Name | Unknown> => one.isExtended === true && one.statement.type !== 'remove',
-      )
-      .filter(({ by }) => by === device)
-      .sort(byAge)
-      .slice(-max);
-  }
-
   /** The hashes of the epoch secrets of all removals, sorted so that all members derive the same key. */
   get secrets(): readonly string[] {
     const hashes = this.#all<V1Removal>('remove').map(({ statement }) => statement.secret);
