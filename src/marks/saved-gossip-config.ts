@@ -6,10 +6,7 @@ import { CONFIG_PATH } from './reserved-paths.ts';
 /** The key under which the version vectors of the fields in {@link CONFIG_PATH} are saved. */
 export const VERSIONS_KEY = '/~/gossip/versions';
 
-/**
- * The inverse of the wrapper's `toSaved`. A `tell` with a label is saved with `hops: 0`, so that a downgrade sends
- * nothing, and the real limit is in `hopsBesideLabel`. If an earlier release has changed `hops` since, that wins.
- */
+/** Up to 0.12, a `tell` with a label was saved with `hops: 0`, and the real limit in `hopsBesideLabel`. */
 export function fromSaved(saved: unknown): unknown {
   const { hopsBesideLabel, hops, ...rest } = Object(saved) as Readonly<Record<string, unknown>>;
   if (hopsBesideLabel === undefined) return saved;

@@ -18,7 +18,7 @@ export interface DeviceLinkServerPort {
    * Admits the device to the device group.
    * @returns the data for the new device: the group's credentials, and the user's settings
    */
-  admit(device: PeerId, speaks: number): Promise<unknown>;
+  admit(device: PeerId): Promise<unknown>;
   answer(path: string, answer: DeviceLinkAnswer): void;
 }
 
@@ -75,12 +75,12 @@ export class DeviceLinkServer {
     return answer;
   }
 
-  async #ask(link: Link, { token, path, device, name, speaks }: DeviceLinkRequest, code: string): Promise<void> {
+  async #ask(link: Link, { token, path, device, name }: DeviceLinkRequest, code: string): Promise<void> {
     let answer: DeviceLinkAnswer = { type: 'no' };
     try {
       const isOpen = (): boolean => this.#links.has(token) && !isUsed(link);
       const isOurs = isOpen() && (await link.confirm({ name, code } satisfies Newcomer));
-      if (isOurs === true && isOpen()) answer = { type: 'welcome', welcome: await this.#port.admit(device, speaks) };
+      if (isOurs === true && isOpen()) answer = { type: 'welcome', welcome: await this.#port.admit(device) };
     } catch {
       // A failure, in the app's `confirm` or in the admission, counts as a refusal.
     }

@@ -5,7 +5,7 @@
 import { fact, forget, refuse, save, type Agent, type Bowl, type Effect } from '../../base/agent.ts';
 import type { RecoveryKey } from '../../base/backup-records.ts';
 import type { HearsayError } from '../../base/errors.ts';
-import { NEWEST_PROTOCOL, PROTOCOL_V2 } from '../groups/keys/group-credentials.ts';
+import { NEWEST_PROTOCOL } from '../groups/keys/group-credentials.ts';
 import { decodeName } from '../groups/invites/group-registry-agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 
@@ -81,8 +81,6 @@ export interface DeviceLinkRequest {
   readonly token: string;
   readonly device: PeerId;
   readonly name: string;
-  /** The newest group protocol version that the new device speaks. */
-  readonly speaks: number;
 }
 
 type Effects = readonly Effect[] | undefined;
@@ -128,9 +126,9 @@ export function meAgent(port: MeAgentPort): Agent {
     },
     onPeek: (key, { saved }) => (key === '/' ? saved : saved.get(key)),
     onWatch: (path, { src }) => {
-      const [, , token = '', device, encoded = '', speaks] = path.split('/');
+      const [, , token = '', device, encoded = ''] = path.split('/');
       const name = decodeName(encoded);
-      const request = { path, token, device: src, speaks: Math.max(PROTOCOL_V2, Number(speaks) || 0) };
+      const request = { path, token, device: src };
       const answer = device === src && name !== undefined ? port.onLinkRequest({ ...request, name }) : undefined;
       return answer === undefined ? refuse('link-over') : fact([], 'answer', answer);
     },

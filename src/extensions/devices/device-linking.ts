@@ -95,8 +95,8 @@ export class DeviceLinking {
     this.linkServer ??= new DeviceLinkServer({
       clock,
       invites,
-      admit: async (device, speaks) => ({
-        ...(await (await this.begin()).admit(device, speaks)),
+      admit: async (device) => ({
+        ...(await (await this.begin()).admit(device)),
         trust: await this.trust.forWelcome(this.#port.limits.maxPayloadBytes / 2),
       }),
       answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),

@@ -28,12 +28,9 @@ export const GESTURE_OF = 'gesture/';
 /** Set once the map has all of them, so that a friend without one has not added the user. */
 export const HAS_GESTURES = 'has-gestures';
 export const DEVICE = 'device/';
-/**
- * Follows a device's name under {@link DEVICE} while another device is too old for one of the user's groups. The list
- * of devices is the only place where release 0.2 shows a text from this release without joining a group.
- */
-export const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
-/** For each device that obeys shared blocks and configs, which release 0.2 does not: the devices that it knows. */
+/** Releases up to 0.12 wrote this behind a device's name, for a device on 0.2. */
+const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
+/** For each device: the devices that it knows. Release 0.12 takes a device without it for outdated. */
 export const FOLLOWS = 'follows/';
 /** For each device: the ids of the grants that it signed for its last backup, by group id. */
 export const BACKUP = 'backup/';
@@ -72,11 +69,6 @@ export class DeviceMap {
   nameOf(device: PeerId): string | undefined {
     const name = this.get(DEVICE + device);
     return typeof name === 'string' ? name.replace(UPDATE_NOTICE, '') : undefined;
-  }
-
-  /** Whether a device of the user runs release 0.2: it has named itself, but has no entry under {@link FOLLOWS}. */
-  isOutdated(device: PeerId): boolean {
-    return this.get(DEVICE + device) !== undefined && this.get(FOLLOWS + device) === undefined;
   }
 
   /** Whether the key is in the replicated map, so that the user's other devices can know it. */

@@ -6,16 +6,9 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { isWelcome } from '../groups/invites/invite-redemption-client.ts';
 import { authorOf, hasValidSignature } from '../groups/keys/keyring.ts';
 import { MAX_WELCOMES, type ProvenWelcome } from './friend-device-admission.ts';
-import {
-  contextsOf,
-  credentialsOf,
-  isAboveV2,
-  isSpoken,
-  versionOf,
-  type GroupCredentials,
-} from '../groups/keys/group-credentials.ts';
+import { contextsOf, credentialsOf, isAboveV2, type GroupCredentials } from '../groups/keys/group-credentials.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { DEVICE, GROUP, NEWER_GROUP, SPEAKS, type DeviceMap } from './device-map.ts';
+import { GROUP, NEWER_GROUP, type DeviceMap } from './device-map.ts';
 
 /** A group's entry in the device map. */
 export interface GroupEntry extends GroupCredentials {
@@ -57,19 +50,4 @@ export function provenGroupsIn(
 /** The writes to the device map that delete a group's entry. */
 export function withoutGroup(id: string): Readonly<Record<string, null>> {
   return { [GROUP + id]: null, [NEWER_GROUP + id]: null };
-}
-
-/** Whether a device has declared that it speaks this version. Up to v2, it need not declare that. */
-export function speaks(map: DeviceMap, device: PeerId, version: number): boolean {
-  return !isAboveV2({ rules: version }) || isSpoken({ rules: version }, Number(map.get(SPEAKS + device)));
-}
-
-/** Whether a device runs a release that is too old for one of the user's groups. */
-export function missesGroups(map: DeviceMap, device: PeerId): boolean {
-  return [...groupEntries(map).values()].some((group) => isTooOld(map, device, versionOf(group)));
-}
-
-/** Whether a device is known not to speak this version. A device that was just linked has written nothing yet. */
-export function isTooOld(map: DeviceMap, device: PeerId, version: number): boolean {
-  return map.get(DEVICE + device) !== undefined && !speaks(map, device, version);
 }

@@ -21,8 +21,8 @@ import type { DeviceGroup } from '../groups/api/group-internals.ts';
 import type { RunningGroups } from '../groups/lifecycle/running-groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { groupKey, isTooOld, groupEntries, speaks, withoutGroup, type GroupEntry } from './group-entries.ts';
-import { DEVICE, leftKey, originsKey, REVOKED, STATE, stateKey, type DeviceMap } from './device-map.ts';
+import { groupKey, groupEntries, withoutGroup, type GroupEntry } from './group-entries.ts';
+import { leftKey, originsKey, REVOKED, STATE, stateKey, type DeviceMap } from './device-map.ts';
 import { differencesIn, restoredFrom, withDependentDevices } from './device-differences.ts';
 
 /** How often the removal of a lost device waits for the grants of its restored backup (our choice). */
@@ -105,7 +105,7 @@ export class GroupListSync {
 
   /** Ids of the groups that any of the user's devices is in, as far as this one knows. */
   get ids(): readonly string[] {
-    const noted = [...groupEntries(this.#map)].flatMap(([id, group]) => (this.#haveAllLeft(id, group) ? [] : id));
+    const noted = [...groupEntries(this.#map).keys()].filter((id) => !this.#haveAllLeft(id));
     return [...new Set([...noted, ...this.#here.keys()])];
   }
 
@@ -113,7 +113,7 @@ export class GroupListSync {
   elsewhere(device: PeerId): readonly GroupEntry[] {
     const here = this.#here;
     const all = [...groupEntries(this.#map)];
-    return all.flatMap(([id, noted]) => (here.has(id) || this.#staysOut(id, noted, device) ? [] : noted));
+    return all.flatMap(([id, noted]) => (here.has(id) || this.#hasLeft(id, device) ? [] : noted));
   }
 
   /** Adds groups to the map, unless it has them, or this device has left them. */
@@ -216,12 +216,8 @@ export class GroupListSync {
     return this.#map.get(mergedKey(id, device)) === true;
   }
 
-  #staysOut(id: string, group: GroupEntry, device: PeerId): boolean {
-    return this.#hasLeft(id, device) || isTooOld(this.#map, device, versionOf(group));
-  }
-
-  #haveAllLeft(id: string, group: GroupEntry): boolean {
-    return this.#devices.inside.every((device) => this.#staysOut(id, group, device));
+  #haveAllLeft(id: string): boolean {
+    return this.#devices.inside.every((device) => this.#hasLeft(id, device));
   }
 
   /**
@@ -259,7 +255,7 @@ export class GroupListSync {
       return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies GroupEntry] as const;
     });
     // An entry holds the group secret, which must not outlive the user's last device in that group.
-    const over = [...entries].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
+    const over = [...entries.keys()].filter((id) => !here.has(id) && this.#haveAllLeft(id));
     const gone = [...this.#map.all(STATE).keys()]
       .map((key) => key.split('/'))
       .flatMap(([id = '', device]) => (device === our && !here.has(id) ? stateKey(id, our) : []));
@@ -440,15 +436,7 @@ export class GroupListSync {
   async #reconcileMembers(group: DeviceGroup, id: string, retries: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
     const { members } = group.shell;
-    const { version } = group.protocol;
-    const staying = this.#devices.inside.filter((device) => !this.#hasLeft(id, device));
-    // A device that cannot run the group would be a member that never takes part.
-    const wanted = staying.filter((device) => members.members.has(device) || speaks(this.#map, device, version));
-    const tooOld = staying.filter((device) => !wanted.includes(device) && isTooOld(this.#map, device, version));
-    if (tooOld.length > 0) {
-      const names = tooOld.map((device) => `"${String(this.#map.get(DEVICE + device))}"`).join(', ');
-      this.#report(group, 'not-linked', `hearsay on ${names} is too old for group protocol v${version}. Update it`);
-    }
+    const wanted = this.#devices.inside.filter((device) => !this.#hasLeft(id, device));
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
     if (retries < ORIGINS_RETRIES && this.#awaitsOrigins(group, lost)) return false;

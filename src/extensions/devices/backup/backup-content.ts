@@ -4,22 +4,14 @@
  */
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../../groups/attachments/file-backup.ts';
-import {
-  credentialsOf,
-  idOfGroup,
-  isAboveV2,
-  NEWEST_PROTOCOL,
-  topicOf,
-  versionOf,
-} from '../../groups/keys/group-credentials.ts';
+import { credentialsOf, idOfGroup, NEWEST_PROTOCOL, topicOf } from '../../groups/keys/group-credentials.ts';
 import { PENDING_LEAVE, GROUPS, type SavedGroup } from '../../groups/invites/group-registry-agent.ts';
 import { isRecord } from '../../groups/group-chunk.ts';
 import type { RecoveryKey } from '../../../base/backup-records.ts';
 import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { DEFAULT_LIMITS, type NodeLimits } from '../../../base/limits.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import { CALLS_PATH, SEGMENTS_PATH } from '../../../marks/reserved-paths.ts';
 import { block, blockedIn } from '../../../pals/block-list.ts';
 import { PalsCore } from '../../../pals/core/pals-core.ts';
 import { PALS } from '../../../pals/messages.ts';
@@ -121,25 +113,8 @@ const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_
 const LOG_FORMAT = 7;
 const withNewerLogs = z.object({ dataFormat: z.literal(LOG_FORMAT), backup: withNewerGroups });
 
-/**
- * Release 0.2 would run a v3 group as v2, so such content goes in an envelope that makes it ask for an update. A
- * second envelope does the same for 0.3.
- */
 export function payloadOf(all: BackupContent): Uint8Array {
-  const groupProtocol = Math.max(1, ...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
-  if (hasNewerLogs(all))
-    return encodePayload({ dataFormat: LOG_FORMAT, backup: { groupProtocol, content: all } }, Infinity);
-  return encodePayload(isAboveV2({ rules: groupProtocol }) ? { groupProtocol, content: all } : all, Infinity);
-}
-
-/** Whether 0.3 would misread an object's calls, or could not write to a group because of its size. */
-function hasNewerLogs({ saved, apps = [] }: BackupContent): boolean {
-  const bytesOf = (values: EncodedValues): number =>
-    Object.entries(values).reduce((sum, [key, { length }]) => sum + key.length + length, 0);
-  return (
-    apps.some((app) => app.saved.some(([key]) => key.startsWith(CALLS_PATH) || key.startsWith(SEGMENTS_PATH))) ||
-    Object.values(saved).some((values) => bytesOf(values) > DEFAULT_LIMITS.maxSavedBytes)
-  );
+  return encodePayload({ dataFormat: LOG_FORMAT, backup: { groupProtocol: NEWEST_PROTOCOL, content: all } }, Infinity);
 }
 
 /**

@@ -40,8 +40,7 @@ export class PresenceDriver {
 
   /** Sends a heartbeat, and ignores a failure. @param isNew true if this device has yet to learn which are online */
   beat(isNew: boolean = false): void {
-    // Members before 0.4 download only from a device that is online.
-    if (this.isHidden && this.#group.shell.core.unconfirmedData.files.all.size === 0) return;
+    if (this.isHidden) return;
     this.#send(isNew).catch(() => undefined);
   }
 

@@ -9,7 +9,7 @@ import { CoreComponents } from './core-components.ts';
 import { directReceipt } from '../messages/direct-receipts.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { Entry, MessageFields } from '../messages/message-log.ts';
-import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../messages/upgrade-notice.ts';
+import { UPGRADE_TEXT } from '../messages/upgrade-notice.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { EventOutcome } from './event-outcome.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
@@ -125,7 +125,7 @@ export class GroupCore extends CoreComponents {
   /** Tells the members that the group has been upgraded from group protocol v2 to v3. */
   announceUpgrade(): void {
     if (this.members.isUpgraded !== false) return;
-    this.append(UPGRADE_NOTICE);
+    if (!this.membership.isIn) return this.event.refuse('not-a-member');
     this.membership.announceUpgrade();
   }
 

@@ -150,9 +150,8 @@ export class PendingLeaves {
       let end = await firstValueFrom(merge(giveUp$, heard$));
       const owesLog = (): boolean => shell.core.unconfirmedData.owesLog && !isOver();
       const owesFiles = (): boolean => files.isNeeded && !isOver();
-      // Members up to release 0.4 send no receipt. Beside all others, joining again waits for one.
-      const mayGiveWay = (): boolean => shell.members.hasEarlierRelease !== false && shell.core.sync.isSettled;
-      if (end === 'member') end = await this.#offer(id, owesLog, giveUp$, mayGiveWay);
+      // Joining again waits for a receipt.
+      if (end === 'member') end = await this.#offer(id, owesLog, giveUp$, () => false);
       if (end === 'member' && owesFiles()) {
         await deleteMessages(shell);
         end = await this.#offer(id, owesFiles, giveUp$);

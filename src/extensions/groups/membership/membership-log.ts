@@ -143,8 +143,6 @@ export interface MembershipLog {
   isSpare(device: PeerId): boolean;
   /** v3 only: the grants of personal links, ended or not. Each is a device of its person that never runs. */
   readonly personalLinks?: readonly Grant[];
-  /** v3 only: whether a member may run release 0.4, which does not know personal links. */
-  readonly hasEarlierRelease?: boolean;
   /** v3 only: whether the device is a personal link, or owes its person to one. */
   cameByLink?(device: PeerId): boolean;
   nameOf(person: PeerId): string;

@@ -66,8 +66,8 @@ export async function makeLink(
 function admit(core: GroupCore, group: GroupCredentials, token: Uint8Array, name: string, isOwn: boolean): void {
   const { members, membership, nowMs, our } = core;
   const { identity, boxSecret } = linkKeyOf(token);
-  // While a link is open, each new store gets the whole history, unless a device of release 0.4 begins it.
-  const isStoreWhole = openLinksIn(members).length > 0 && members.hasEarlierRelease === false;
+  // While a link is open, each new store gets the whole history.
+  const isStoreWhole = openLinksIn(members).length > 0;
   membership.admitLink(identity.id, isOwn, name, primitives().sha256(token));
   if (!members.isIn(identity.id)) return;
   const view = membersOf(group, identity.id, statementsOf(members));

@@ -21,8 +21,7 @@ export function heldGrant(
   // Entries that the device wrote as a reader stay void.
   const voids = state.tree.grantsOf(device).flatMap((grant) => state.coveredOf(grant));
   const after = Math.max(0, ...voids.flatMap(([from, upTo]) => (from < last ? upTo : [])));
-  if (after >= last || !isWanted(roster, isKnown ? device : person, last) || !keepsPerson(roster, device))
-    return undefined;
+  if (after >= last || !isWanted(roster, isKnown ? device : person, last)) return undefined;
   const add = roster.add(by, device, false, roster.nameOf(person));
   // The count leaves room for its removal, which so travels first. If the `add` arrives alone, `knew` denies access.
   return { ...add, count: add.count + 1, knew: 0, isHeld: true, ...(after > 0 && { after }) };
@@ -45,14 +44,5 @@ function isWanted(roster: V3Roster, device: PeerId, last: number): boolean {
   if (ends.some(({ statement }) => statement.isFinal === true)) return false;
   return (
     roster.isRemoved(device) || ends.some(({ by, statement }) => by === device && lastOf(statement, device) >= last)
-  );
-}
-
-/** Releases up to 0.4 take a held device for a person of its own, which is right only for a person's first device. */
-function keepsPerson(roster: V3Roster, device: PeerId): boolean {
-  const knowsHeld = (one: PeerId): boolean =>
-    !roster.isIn(one) || roster.isSpare(one) || roster.profileBy(one)?.knowsHeld === true;
-  return (
-    !roster.grants.some((one) => one.device === device && one.isOwn) || [...roster.members.keys()].every(knowsHeld)
   );
 }

@@ -64,11 +64,6 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     return this.#links.grants;
   }
 
-  get hasEarlierRelease(): boolean {
-    const isEarlier = (device: PeerId): boolean => !this.isSpare(device) && !this.roster.profileBy(device)?.knowsHeld;
-    return [...this.members.keys()].some((device) => this.isIn(device) && isEarlier(device));
-  }
-
   cameByLink(device: PeerId): boolean {
     const links = new Set(this.personalLinks.map(({ id }) => id));
     const isBelow = ({ id, isOwn, under }: Grant): boolean =>
