@@ -82,9 +82,9 @@ export type ControlRequest =
    * groups in which the revocation has not taken effect (`StillThere`).
    */
   | { readonly do: 'backups'; readonly revoke?: string | undefined }
-  /** Lists the user's devices (`Device`). With `remove`, it removes that one at once, and returns `StillThere`. */
-  | { readonly do: 'devices'; readonly remove?: string | undefined }
-  /** Removes a device at once, and returns a `RemovalReport`. Nodes up to 0.4 refuse this and the next. */
+  /** Lists the user's devices (`Device`). */
+  | { readonly do: 'devices' }
+  /** Removes a device at once, and returns a `RemovalReport`. */
   | { readonly do: 'lose'; readonly device: string }
   | { readonly do: 'is-backup-stale' }
   /** Sends a local file, given by its absolute path. */
@@ -145,7 +145,7 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
       roleChange,
     ]),
   }),
-  z.strictObject({ do: z.literal('devices'), remove: text.optional() }),
+  z.strictObject({ do: z.literal('devices') }),
   z.strictObject({ do: z.literal('backups'), revoke: text.optional() }),
   z.strictObject({ do: z.literal('lose'), device: text }),
   z.strictObject({ do: z.literal('is-backup-stale') }),

@@ -5,8 +5,9 @@ import type { PeerId } from '../../base/ids.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
-import { CONFIG_PATH as UNRESERVED_PATH } from '../../node/topics/legacy-config-endpoint.ts';
 
+/** The path of the settings of `hearsay up`. */
+export const SETTINGS_PATH = '/config';
 /** How long to wait for the remote config. It equals the default of `limits.pokeTimeoutMs`. */
 const ANSWER_TIMEOUT_MS = 30_000;
 
@@ -23,8 +24,7 @@ type Answer = { readonly config: unknown } | { readonly refused: string };
 /**
  * Reads or changes the gossip config of an agent on another node.
  * @param change the fields to change; `undefined` only reads the config
- * @returns the config, after the change. If the peer accepts the change but does not show its config, as an app under
- *   release 0.2 does, only the changed fields
+ * @returns the config, after the change
  * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if the peer's option `admins` does not list this
  *   node or the agent is not running, `unreachable`, `bad-config`
  */
@@ -42,11 +42,9 @@ export async function remoteConfig(
     if (refused !== undefined) throw refusal(peer, agent, refused);
   }
   let answer = await read(port, peer, topic, CONFIG_PATH);
-  // The settings of `hearsay up`, and topics under release 0.2, are only at the unreserved path. It comes second,
-  // because an app may use that path for something else.
-  if ('refused' in answer && answer.refused === 'forbidden') answer = await read(port, peer, topic, UNRESERVED_PATH);
+  // The settings of `hearsay up` come second, because an app may use that path for something else.
+  if ('refused' in answer && answer.refused === 'forbidden') answer = await read(port, peer, topic, SETTINGS_PATH);
   if ('config' in answer) return answer.config;
-  if (change !== undefined) return change;
   throw refusal(peer, agent, answer.refused);
 }
 

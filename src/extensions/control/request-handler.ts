@@ -33,8 +33,8 @@ import type { NamedExplanation } from '../../node/problems/sentences.ts';
 
 export interface NodeStatus {
   readonly id: PeerId;
-  /** The user's display name. A node of release 0.2 sends none. */
-  readonly name?: string;
+  /** The user's display name. */
+  readonly name: string;
   readonly dir: string;
   readonly addresses: readonly string[];
   /**
@@ -49,8 +49,8 @@ export interface NodeStatus {
   readonly peers: number;
   readonly pals: { readonly targets: number; readonly leeches: number; readonly mutuals: number };
   readonly outlook: readonly PalOutlook[];
-  /** The names of connected friends, by peer id. A node of an earlier release sends none. */
-  readonly names?: Readonly<Record<string, string>>;
+  /** The names of connected friends, by peer id. */
+  readonly names: Readonly<Record<string, string>>;
   /** How much this node stores as a keeper for friends' groups. */
   readonly kept?: KeeperUsage;
   readonly links: readonly Link[];
@@ -178,8 +178,7 @@ export class RequestHandler {
     if (request.do === 'is-backup-stale') return me.isBackupStale;
     if (request.do === 'lose') return removeDevice(me, request.device as PeerId);
     if (request.do === 'backups') return request.revoke === undefined ? me.backups : me.revoke(request.revoke);
-    if (request.do === 'devices')
-      return request.remove === undefined ? me.devices : me.remove(request.remove as PeerId, { now: true });
+    if (request.do === 'devices') return me.devices;
     const { data, ...rest } = await me.backup();
     return { data: Buffer.from(data).toString('base64'), ...rest };
   }

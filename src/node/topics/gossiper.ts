@@ -7,7 +7,6 @@ import { refuse, type Agent } from '../../base/agent.ts';
 import type { Heard } from '../../marks/define-marks.ts';
 import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { withNonce, contentOf, invent, topicMarks, type TopicMarks } from './topic-message-format.ts';
-import { CONFIG_PATH, shownConfig } from './legacy-config-endpoint.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { withGossip, type GossipAgent } from '../../wrapper/with-gossip.ts';
 
@@ -18,14 +17,9 @@ import { withGossip, type GossipAgent } from '../../wrapper/with-gossip.ts';
  */
 export function gossiper(config: Partial<GossipConfig>, onListener: () => void): GossipAgent<TopicMarks> {
   const inner: Agent = {
-    open: { paths: [CONFIG_PATH] },
     // Add a nonce, so that the same line sent twice is not dropped as a duplicate.
     onPoke: ({ mark, data }) => (mark === 'say' ? invent(withNonce(Buffer.from(data as string))) : refuse('not-open')),
-    onWatch: (path, bowl) => {
-      if (path !== SOURCE_PATH) return shownConfig(path, bowl);
-      onListener();
-      return undefined;
-    },
+    onWatch: (path) => void (path === SOURCE_PATH && onListener()),
   };
   return withGossip(inner, { ...config, marks: topicMarks });
 }

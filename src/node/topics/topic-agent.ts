@@ -8,7 +8,6 @@ import { withTraits } from '../../base/traits.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import { withGossip, type GossipAgent } from '../../wrapper/with-gossip.ts';
 import { contentOf, invent, topicMarks, type TopicMessage, type TopicMarks } from './topic-message-format.ts';
-import { CONFIG_PATH, shownConfig } from './legacy-config-endpoint.ts';
 
 /** The mark of the poke that asks the topic's agent to publish a message. Its data are a {@link PublishRequest}. */
 export const SAY = 'say';
@@ -39,8 +38,7 @@ const HELD = 'held/';
 export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
   let late = 0;
   const speaker: Agent = {
-    open: { paths: [CONFIG_PATH] },
-    onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
+    onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : undefined),
     onPoke: ({ mark, data }, bowl) => {
       // Negative numbers sort these messages before the ones that arrive while the topic closes.
       if (mark === HOLD)

@@ -65,7 +65,6 @@ export class ReceivedFiles {
     };
     const missing: Attachment[] = [];
     await forEachLimited(files, async (file) => {
-      // A running node of an earlier release may not know the `has-file` request.
       if (await this.#group.has(file).catch(() => false)) await save(file);
       else missing.push(file);
     });

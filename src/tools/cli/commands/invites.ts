@@ -27,8 +27,7 @@ export function addInvites(program: Command, terminal: Terminal): void {
     .action(async ({ dir, days, people, json, qr }: InviteOptions) => {
       expect(days > 0 && days <= MAX_DAYS, '--days', `to be more than 0 and at most ${MAX_DAYS}`, days);
       const ttlMs = Math.round(days * DAY_MS);
-      // `people` is sent only when needed, because a running node of an earlier release does not know it.
-      const link = (await ask(dir, { do: 'invite', ttlMs, ...(people !== 1 && { people }) })) as string;
+      const link = (await ask(dir, { do: 'invite', ttlMs, people })) as string;
       if (qr === true) await showCode(terminal, link);
       print(terminal, json, { link }, [link]);
     });

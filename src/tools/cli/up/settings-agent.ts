@@ -8,7 +8,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { GOSSIP_CONFIG_MARK } from '../../../marks/reserved-paths.ts';
 import { MAX_MEMBERS } from './member-links.ts';
-import { CONFIG_PATH } from '../../../node/topics/legacy-config-endpoint.ts';
+import { SETTINGS_PATH } from '../../../extensions/control/remote-config.ts';
 
 export interface UpSettings {
   /** Seconds between the random test messages that `hearsay up` publishes; 0 for none. */
@@ -56,7 +56,7 @@ export function settingsAgent(first: UpSettings, apply: (next: UpSettings) => Pr
       for (const record of records.slice(0, MAX_MEMBERS)) if (isBytes(record)) peers.received(record);
       return leave(wire, src, agent);
     },
-    open: { pokes: [GOSSIP_CONFIG_MARK], paths: [CONFIG_PATH, PEERS_PATH] },
+    open: { pokes: [GOSSIP_CONFIG_MARK], paths: [SETTINGS_PATH, PEERS_PATH] },
     async onPoke({ data }, { admin, src, our }) {
       if (!admin) return refuse('forbidden');
       try {
