@@ -149,8 +149,8 @@ export async function changeGroup(group: Group, change: ChatChange): Promise<rea
  */
 function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { history, people } = group;
-  const { protocol, shell } = shownGroupOf(group);
-  const hasReceipts = protocol.hasReceipts && !isTooLargeForReceipts(shell.members);
+  const { shell } = shownGroupOf(group);
+  const hasReceipts = !isTooLargeForReceipts(shell.members);
   const last = history.findLast(({ from }) => from.me);
   if (last === undefined) return [];
   const others = people.filter(({ me }) => !me);

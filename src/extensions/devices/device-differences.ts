@@ -26,7 +26,7 @@ export function differencesIn(
   our: PeerId,
   wanted: readonly PeerId[],
   out: readonly PeerId[],
-  { claimsDevices, roles }: GroupProtocol,
+  { roles }: GroupProtocol,
 ): DeviceDifferences {
   if (!group.mayRead(our)) return { missing: [], apart: [], lost: [] };
   const open = group.grants.filter(({ isOpen }) => isOpen);
@@ -36,7 +36,7 @@ export function differencesIn(
   const held = open.filter((one) => one.device === our && !isUnanswered(one) && group.isUndone?.(one.id) !== true);
   const ours = new Map((isMutual ? held.toReversed() : [open[firstOf(our)]!]).map((one) => [claimantOf(one), one.id]));
   const claimsOf = (device: PeerId): DeviceDifferences['apart'] =>
-    claimsDevices && group.mayRead(device) && (isMutual || firstOf(device) > firstOf(our))
+    group.mayRead(device) && (isMutual || firstOf(device) > firstOf(our))
       ? [...ours]
           .filter(([person]) => !open.some((grant) => grant.device === device && claimantOf(grant) === person))
           .map(([, under]) => ({ device, under }))

@@ -76,8 +76,7 @@ async function removeFrom(
     group.command((core) => {
       const isIn = devices.some((device) => core.members.isIn(device));
       if (isIn && core.membership.refusalToRemove(devices) === undefined) core.membership.remove(devices);
-      for (const device of lost)
-        if (core.protocol.hasMap && devices.includes(device)) core.map.noteOwn(lostKey(device), true);
+      for (const device of lost) if (devices.includes(device)) core.map.noteOwn(lostKey(device), true);
     });
   const mayCut = group.shell.core.membership.refusalToRemove(devices) === undefined;
   await group.barrier.removeAutomatically(mayCut ? devices : [], sign, onWait);

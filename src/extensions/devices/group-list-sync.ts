@@ -7,7 +7,15 @@ import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rx
 import type { Clock } from '../../base/clock.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import { after } from '../groups/api/after.ts';
-import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } from '../groups/keys/group-credentials.ts';
+import {
+  credentialsOf,
+  idOfGroup,
+  isBelow,
+  isAboveV2,
+  isSpoken,
+  pastV1,
+  versionOf,
+} from '../groups/keys/group-credentials.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../groups/invites/group-registry.ts';
 import { lostKey } from './friend-device-revocation.ts';
@@ -175,8 +183,8 @@ export class GroupListSync {
    * while this device is offline.
    */
   async #publishDeviceList(group: DeviceGroup): Promise<void> {
-    const [{ our }, { shell, protocol }] = [this.#port, group];
-    if (!protocol.hasMap || !shell.members.isIn(our)) return;
+    const [{ our }, { shell }] = [this.#port, group];
+    if (!shell.members.isIn(our)) return;
     const list = this.#out.some((device) => shell.members.members.has(device)) ? this.#devices.deviceList() : null;
     const written = shell.mapEntriesOf(DEVICES).flatMap(({ by, value }) => (by === our ? textOf(value) : []));
     if (list === null ? written.length === 0 : written.includes(textOf(list))) return;
@@ -314,7 +322,7 @@ export class GroupListSync {
     retries: number,
   ): Promise<boolean> {
     const { our, registry, running } = this.#port;
-    const group: SavedGroup = { ...credentials, ...(person !== our && { person }) };
+    const group: SavedGroup = { ...pastV1(credentials), ...(person !== our && { person }) };
     const id = idOfGroup(group);
     const same = registry.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, same, group, replaces));

@@ -246,7 +246,6 @@ export class Revocation {
     if (device !== undefined) return this.#removeFrom(opened, [device]);
     // The grant is unknown: the backup was never restored, and the map lists grants only for recent backups.
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
-    if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
     // Without a grant, rotate: a group that is newer than the backup has its group secret in the map, which the
     // backup's key can decrypt. Under v3, revoke the backup's own id there, so that no friend admits its device.
     return handle
@@ -257,7 +256,7 @@ export class Revocation {
       })
       .then(
         () => [],
-        (error: unknown) => [this.#report(handle, reasonOf(error, handle), [])],
+        (error: unknown) => [this.#report(handle, reasonOf(error), [])],
       );
   }
 
@@ -338,13 +337,10 @@ export class Revocation {
     const left = (): readonly PeerId[] =>
       withDependentDevices(handle.shell.members, ownDevices, lost, map.backupGrantsOf(lost, id));
     try {
-      // In v1, later devices cannot remove a person's first one. So upgrade, but only if nobody else is affected.
-      const isProtected = left().some((device) => !handle.shell.members.mayRemove(device));
-      if (isProtected && handle.isOnlyOf([...ownDevices.members.keys()])) await handle.renew();
       await groups.removeFrom(handle, id, lost, isFinal);
-      return left().length === 0 ? [] : [this.#report(handle, reasonOf({ value: 'not-yours' }, handle), left())];
+      return left().length === 0 ? [] : [this.#report(handle, 'not-in-group', left())];
     } catch (error) {
-      return [this.#report(handle, reasonOf(error, handle), left())];
+      return [this.#report(handle, reasonOf(error), left())];
     }
   }
 
@@ -401,9 +397,8 @@ function stillThere(group: string, reason: StillThere['reason'], devices: readon
   return { group, friends: [], devices, reason };
 }
 
-function reasonOf(error: unknown, { protocol }: DeviceGroup): StillThere['reason'] {
+function reasonOf(error: unknown): StillThere['reason'] {
   const { value } = error as HearsayError;
   if (value === 'no-removals-left') return 'limit';
-  if (value === 'not-yours' && !protocol.removesSiblings) return 'old-rules';
   return value === 'not-yours' || value === 'not-a-member' ? 'not-in-group' : 'failed';
 }

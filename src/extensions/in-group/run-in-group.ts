@@ -8,7 +8,7 @@ import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { GroupHandle } from '../groups/api/group-handle.ts';
 import { companionOfApp } from '../groups/api/group-handle-ports.ts';
 import { APP_AGENTS } from '../groups/core/group-shell.ts';
-import { closedError, refusalOf } from '../groups/core/refusals.ts';
+import { closedError } from '../groups/core/refusals.ts';
 import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import { isName } from '../../marks/name-validation.ts';
@@ -77,7 +77,6 @@ function checkedGroup(name: string, agent: Agent, given: unknown): GroupHandle {
     throw notInGroups('passWaitMs', 'every message there proves its author');
   if (agent.keepsRumors === false) throw notInGroups('durable: false', 'use `group.send` or `group.show` for that');
   if (group.isEnding) throw closedError(group.name, notRunning(name));
-  if (!group.protocol.hasApps) throw refusalOf('old-rules', group.name);
   return group as GroupHandle;
 }
 

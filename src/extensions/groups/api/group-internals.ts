@@ -66,7 +66,7 @@ export interface ShownGroup extends Pick<Group, 'people'>, Commands<'membership'
 /** A group, for `node.me`, which keeps all devices of one person in it. */
 export interface DeviceGroup
   extends
-    Pick<Group, 'name' | 'people' | 'people$' | 'renew' | 'leave' | 'close'>,
+    Pick<Group, 'name' | 'people' | 'people$' | 'leave' | 'close'>,
     Services,
     Commands<'members' | 'membership' | 'map' | 'save' | 'wipe' | 'bring'> {
   readonly protocol: GroupProtocol;

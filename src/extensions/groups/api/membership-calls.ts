@@ -1,6 +1,6 @@
 /**
- * The calls by which an app changes the members of a group, or its protocol version: `invite`, `uninvite`, `remove`,
- * `renew` and `upgrade`. `remove-and-leave-operations.ts` carries out a removal.
+ * The calls by which an app changes the members of a group, or its protocol version: `invite`, `uninvite`, `remove`
+ * and `upgrade`. `remove-and-leave-operations.ts` carries out a removal.
  */
 import { flagsOf, optionsOf } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
@@ -12,7 +12,6 @@ import type { RemoveAndLeaveOperations } from './leave/remove-and-leave-operatio
 import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { Group, Person } from '../group-types.ts';
 import { snapshotForInvite } from '../membership/refusal-to-admit.ts';
-import { UPGRADE_TEXT } from '../messages/upgrade-notice.ts';
 import { closedError, refusalOf } from '../core/refusals.ts';
 import type { GroupContext } from './group-context.ts';
 import type { Closing } from './leave/closing.ts';
@@ -49,7 +48,7 @@ export class MembershipCalls {
           for: purpose,
           ...snapshotForInvite(group.port.our, group.shell.members),
         }));
-    if (group.protocol.hasMap) await group.command((core) => core.map.note(INVITED, true));
+    await group.command((core) => core.map.note(INVITED, true));
     return link;
   }
 
@@ -126,23 +125,13 @@ export class MembershipCalls {
     await group.port.reportOpenLinks?.();
   }
 
-  async renew(): Promise<void> {
-    const group = this.#group;
-    await group.admitted();
-    const { protocol } = group;
-    if (!protocol.isSuperseded) return;
-    await group.command((core) => core.protocol.isSuperseded && core.append({ data: UPGRADE_TEXT }));
-    await group.port.moves(protocol.successor);
-  }
-
-  /** Upgrades to the newest protocol. A group of v1 goes by way of v2, where release 0.2 looks for it. */
   async upgrade(): Promise<void> {
     const group = this.#group;
-    if (group.protocol.isNewest) return;
-    await this.renew();
+    if (!group.protocol.isUpgradable) return;
+    await group.admitted();
     await group.command((core) => core.announceUpgrade());
     await group.port.moves(group.protocol.successor);
-    if (!group.protocol.isNewest) throw closedError(group.name);
+    if (group.protocol.isUpgradable) throw closedError(group.name);
   }
 }
 

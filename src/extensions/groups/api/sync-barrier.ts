@@ -6,7 +6,6 @@ import { nextTurn } from '#platform';
 import { filter, firstValueFrom, merge, type Observable } from 'rxjs';
 import { HearsayError } from '../../../base/errors.ts';
 import { isPeerId, type PeerId } from '../../../base/ids.ts';
-import type { GroupShell } from '../core/group-shell.ts';
 import { refusalOf } from '../core/refusals.ts';
 import type { Person } from '../group-types.ts';
 import { devicesWith } from '../membership/grants.ts';
@@ -53,8 +52,6 @@ export class SyncBarrier {
   readonly #group: GroupContext;
   /** The wait for links to the user's other devices. It happens once, since some of them may be off for good. */
   #linking: Promise<unknown> | undefined;
-  /** The shell that has reported an upgrade, which a v1 log cannot record. While it is current, the upgrade is due. */
-  #superseded: GroupShell | undefined;
   /** When {@link beforeLink} last began to wait. */
   #linkWaitAtMs = -Infinity;
   /** The device of the last `unheard`. `me.remove` also starts an automatic removal, which must not repeat it. */
@@ -62,13 +59,11 @@ export class SyncBarrier {
 
   constructor(group: GroupContext) {
     this.#group = group;
-    group.updates$.subscribe(({ type }) => type === 'moved' && (this.#superseded = group.shell));
   }
 
   /** Whether the members have upgraded the group, and this device has yet to follow. */
   get isUpgradeDue(): boolean {
-    const { shell } = this.#group;
-    return shell.members.isUpgraded ?? shell === this.#superseded;
+    return this.#group.shell.members.isUpgraded === true;
   }
 
   /** Whether the group has just been opened, so that members may have yet to link to this device. */

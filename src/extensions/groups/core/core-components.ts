@@ -21,7 +21,7 @@ import { NeighbourSync } from '../sync/neighbour-sync.ts';
 import { EphemeralMessages, type EphemeralMessagesPort } from '../presence/ephemeral-messages.ts';
 import type { EventOutcome } from './event-outcome.ts';
 import type { PacketBatcher } from '../sync/packet-batcher.ts';
-import { originalProtocolOf, protocolOf, type GroupProtocol } from '../protocol-versions.ts';
+import { protocolOf, type GroupProtocol } from '../protocol-versions.ts';
 import { keptLogReplica, logReplica, membershipReplicas, secretsReplica } from '../sync/built-in-replicas.ts';
 import { TOMBSTONES } from '../messages/tombstones.ts';
 import { LAST_EPHEMERAL, NEXT_NUMBER, restore, type SavedValues } from './group-storage.ts';
@@ -165,7 +165,7 @@ export class CoreComponents {
     messageStore.reviewRetention(limits.maxLogBytes);
     this.map = this.#makeMap(common, credentials, entries);
     this.#addReplicas(take);
-    this.author = new LocalAuthor(this, originalProtocolOf(credentials).ordersByTime, profile.past);
+    this.author = new LocalAuthor(this, credentials.began === 1, profile.past);
     this.ephemeral = this.#makeEphemeral(common);
     // Let anti-entropy note the current summary of each replica, so that it tells neighbours only of later changes.
     sync.changed();
@@ -174,9 +174,7 @@ export class CoreComponents {
 
   #makeKeepers(common: Common, credentials: GroupCredentials): KeeperSelection {
     const { protocol, sync } = this;
-    const announced = new AnnouncedKeepers(() =>
-      protocol.hasMap && credentials.purpose === undefined ? this.map : undefined,
-    );
+    const announced = new AnnouncedKeepers(() => (credentials.purpose === undefined ? this.map : undefined));
     const isErasing = protocol.eraser !== undefined;
     return new KeeperSelection({
       ...common,
@@ -192,7 +190,7 @@ export class CoreComponents {
 
   /** Offers the group's own data to neighbours and keepers. Keepers never get the secrets. */
   #addReplicas(take: (entry: Entry) => boolean): void {
-    const { protocol, members, ring, messageStore, sync, keepers } = this;
+    const { members, ring, messageStore, sync, keepers } = this;
     const { membership, more } = membershipReplicas(members, this.#signer('statement').contexts, (signed) =>
       this.membership.merge(signed),
     );
@@ -202,14 +200,14 @@ export class CoreComponents {
     sync.add('secrets', secrets);
     if (hasRoom) sync.add('log', this.messageReplica);
     sync.add('more', more);
-    if (protocol.detectsForks) sync.add(FORK, this.forks);
-    if (protocol.hasApps) sync.add(APP_HOLES, messageStore.apps.replica(take));
+    sync.add(FORK, this.forks);
+    sync.add(APP_HOLES, messageStore.apps.replica(take));
     keepers.add('roll', membership);
     keepers.add('more', more);
     if (hasRoom) keepers.add('log', this.keptLog);
     for (const each of [sync, keepers]) {
-      if (protocol.hasMap) each.add(MAP, this.map.replica);
-      if (protocol.hasEdits) each.add(TOMBSTONES, messageStore.tombstones);
+      each.add(MAP, this.map.replica);
+      each.add(TOMBSTONES, messageStore.tombstones);
     }
   }
 
@@ -233,7 +231,6 @@ export class CoreComponents {
       ...common,
       ...this.#signer('map'),
       credentials,
-      protocol: this.protocol,
       restored: () => this.saved.get(NEXT_NUMBER) as number | undefined,
       wrote: () => {
         this.membership.rotateIfStale();

@@ -9,7 +9,6 @@ import { CoreComponents } from './core-components.ts';
 import { directReceipt } from '../messages/direct-receipts.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { Entry, MessageFields } from '../messages/message-log.ts';
-import { UPGRADE_TEXT } from '../messages/upgrade-notice.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { EventOutcome } from './event-outcome.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
@@ -89,7 +88,7 @@ export class GroupCore extends CoreComponents {
 
   /** The first update for a group's handle: all entries, people and map values, and the progress of anti-entropy. */
   get snapshot(): GroupUpdate {
-    const { log, messageStore, neighbours } = this;
+    const { messageStore, neighbours } = this;
     const { entries } = messageStore;
     return {
       type: 'all',
@@ -98,8 +97,7 @@ export class GroupCore extends CoreComponents {
       people: peopleIn(this.members),
       map: this.map.values,
       keepers: this.keepers.reported,
-      hasMoved:
-        this.members.isUpgraded ?? (this.protocol.isSuperseded && log.last.some(({ data }) => data === UPGRADE_TEXT)),
+      hasMoved: this.members.isUpgraded === true,
       ...neighbours.state,
     };
   }
@@ -119,7 +117,7 @@ export class GroupCore extends CoreComponents {
   }
 
   directReceipt(author: PeerId): readonly number[] | undefined {
-    return this.protocol.hasReceipts ? directReceipt(this, author) : undefined;
+    return directReceipt(this, author);
   }
 
   /** Tells the members that the group has been upgraded from group protocol v2 to v3. */

@@ -212,7 +212,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
 
   /** Ticks the cores in the topics of earlier protocol versions. Call it every few seconds. */
   tickEarlier(): void {
-    this.commandEarlier((core) => core.tick(!core.protocol.isUpgradable)).catch(() => undefined);
+    this.commandEarlier((core) => core.tick(false)).catch(() => undefined);
   }
 
   #refusal(reason: string): HearsayError {

@@ -75,7 +75,6 @@ export class LocalAuthor {
       this.#port;
     const { nowMs } = event;
     if (!membership.isIn) return event.refuse('not-a-member');
-    if (!protocol.hasEdits && fields.changes !== undefined) return event.refuse('old-rules');
     membership.rotateIfStale();
     const { number, order, before } = this.numbers.next(this.#ordersByTime ? nowMs : 0);
     const position = { author: our, number, order, at: nowMs, before };
@@ -111,7 +110,7 @@ export class LocalAuthor {
 
   /** Sends delivery receipts to the given authors. Offline ones get none. */
   sendReceipts(authors: readonly PeerId[]): void {
-    const { our, protocol, members, log, sync, packets } = this.#port;
+    const { our, members, log, sync, packets } = this.#port;
     const port: ReceiptsPort = {
       our,
       members,
@@ -120,7 +119,7 @@ export class LocalAuthor {
       send: (to, message) => packets.add(to, message),
       broadcast: (numbers) => this.sendEphemeral('got', numbers),
     };
-    if (protocol.hasReceipts) sendReceipts(port, authors);
+    sendReceipts(port, authors);
   }
 
   /** Call it after a restore from a backup. The next message gets a number that no lost message can have. */

@@ -12,10 +12,6 @@ const REFUSALS: Refusals = {
     'HEARSAY_NOT_A_MEMBER',
     'You are not in "$" yet: nobody who is in it has been online since you opened the link. Try again later.',
   ],
-  'old-rules': [
-    'HEARSAY_NOT_SUPPORTED',
-    'Members of "$" may have an earlier version, which could not show that. To move the group to the newest protocol version, call upgrade().',
-  ],
   'not-yours': ['HEARSAY_REFUSED', 'Only those who let somebody in can remove them. Mute hides what a person writes.'],
   'no-removals-left': [
     'HEARSAY_OVERLOADED',

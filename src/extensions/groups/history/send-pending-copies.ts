@@ -31,7 +31,7 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
     await group.command((core) => {
       copies ??= copiesIn(core, our, [...next, ...waiting]);
       for (const { key, data, origin, changes, editedBy } of next) {
-        const said = { data: copyData(data), changes, origin: core.protocol.hasOrigins ? origin : undefined };
+        const said = { data: copyData(data), changes, origin };
         const copy = copies.get(origin);
         if (origin === undefined || copy === undefined) core.append(said);
         // The device that sent the copy had not received this device's edit.

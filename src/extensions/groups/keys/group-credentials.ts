@@ -58,6 +58,11 @@ export function successorOf({ rules = 1, began = rules, ...group }: GroupCredent
   return { ...group, rules: rules + 1, began };
 }
 
+/** The credentials under which a group runs: v1 is only read. */
+export function pastV1<Group extends GroupCredentials>(group: Group): Group {
+  return versionOf(group) === 1 ? { ...group, rules: PROTOCOL_V2, began: 1 } : group;
+}
+
 /** A domain separation tag. From v2 on a zero byte ends it, so that no tag is a prefix of another. */
 export function tagOf(rules: number, use: string): Uint8Array {
   return encoder.encode(rules === 1 ? `hearsay/1 ${use}` : `hearsay/${rules} ${use}\0`);

@@ -21,12 +21,8 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   const isCopied = to.saved(COPIED)[COPIED] === from.name;
   if (to.succeeds(from)) {
     if (!isCopied) await to.adopt(from, note);
-    if (!protocolOf(from).isUpgradable) return;
     // Open documents would carry changes both ways, past the removals and roles of v3.
-    await Promise.all([
-      from.command((core) => core.replicas.unshareAll()),
-      from.commandEarlier((core) => core.replicas.unshareAll()),
-    ]);
+    await from.command((core) => core.replicas.unshareAll());
   }
   if (isCopied || to.succeeds(from)) return;
   const news = (await firstValueFrom(from.updates$)) as Extract<GroupUpdate, { type: 'all' }>;
@@ -41,7 +37,7 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
       if (changed !== undefined) return [];
       // Another device, or a restored backup, may have the message and not its take-back.
       if (takeBack !== undefined || (last !== undefined && isFinal(last)))
-        return protocolOf(to).hasEdits ? [{ data: null, at, changes: { id: origin, isTakenBack: true } }] : [];
+        return [{ data: null, at, changes: { id: origin, isTakenBack: true } }];
       return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];
     },
   );

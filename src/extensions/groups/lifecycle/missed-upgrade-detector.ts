@@ -17,7 +17,7 @@ import type { AnyHandle } from './open-group-registry.ts';
 const FOLLOW_MS = 60_000;
 
 const UNREACHABLE =
-  'a device of this person has missed the upgrade of the group, and exchanges no messages with this one until it follows. It follows once it reaches a member from before the upgrade or a keeper, or accepts a new invite link';
+  'a device of this person has missed the upgrade of the group, and exchanges no messages with this one until it follows. It follows once it has updated hearsay and reaches a member from before the upgrade or a keeper, or accepts a new invite link';
 const OUTDATED =
   'a device of this person is online and does not follow the upgrade of the group, so it needs an update of hearsay. Until then it must remove no person or device: that would revoke all their messages, invites and changes of roles since the upgrade';
 
@@ -88,5 +88,6 @@ function earlierNeighboursOf({ earlier }: GroupShell): readonly PeerId[] {
 
 /** A device without any profile is a newcomer or the spare key of a backup, and is not in the previous topic. */
 function isBehind({ our, members }: GroupShell, device: PeerId): boolean {
-  return device !== our && members.isIn(device) && members.hasProfile(device) && members.isBehind?.(device) === true;
+  const hasRun = members.hasProfile(device) || members.wasInV1?.(device) === true;
+  return device !== our && members.isIn(device) && hasRun && members.isBehind?.(device) === true;
 }

@@ -9,7 +9,6 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
-import { protocolOf } from '../protocol-versions.ts';
 import { APP_VALUES } from '../core/group-storage.ts';
 
 /**
@@ -23,7 +22,7 @@ export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell):
   old.topic.neighbours.forEach(old.onMet);
   try {
     await firstValueFrom(successor.updates$.pipe(filter(() => hasEverybody(successor))));
-    if (protocolOf(old).isUpgradable) await remainForBackups(old, successor);
+    await remainForBackups(old, successor);
   } finally {
     brings.unsubscribe();
     old.onMet = undefined;

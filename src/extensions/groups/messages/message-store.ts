@@ -11,7 +11,7 @@ import type { Eraser } from './erasure/eraser.ts';
 import { brokenKey } from './fork-repair.ts';
 import { floorKey, type Entry, type MessageLog } from './message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { isUpgradeNotice, UPGRADE_TEXT } from './upgrade-notice.ts';
+import { isUpgradeNotice } from './upgrade-notice.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { Tombstones, TOMBSTONES, type TombstonesPort } from './tombstones.ts';
@@ -58,7 +58,6 @@ export class MessageStore {
   readonly #our: PeerId;
   readonly #log: MessageLog;
   readonly #members: MembershipLog;
-  readonly #protocol: GroupProtocol;
   /** `undefined` if this version of the group protocol only hides messages. */
   readonly #eraser: Eraser | undefined;
   readonly #outcome: () => EventOutcome;
@@ -89,7 +88,7 @@ export class MessageStore {
     outcome: () => EventOutcome,
     { saved, contexts, maxLogBytes, tombstonesChanged, erased, isUnsent }: Stored,
   ) {
-    [this.#our, this.#log, this.#members, this.#protocol] = [our, log, members, protocol];
+    [this.#our, this.#log, this.#members] = [our, log, members];
     this.#retention = retention;
     this.#outcome = outcome;
     this.#isUnsent = isUnsent;
@@ -224,9 +223,8 @@ export class MessageStore {
     return true;
   }
 
-  /** For an upgrade notice: reports that the group has moved, and exempts the notice from retention. */
+  /** For an upgrade notice: exempts it from retention. */
   #noteIfUpgradeNotice(entry: Entry): void {
-    if (this.#protocol.isSuperseded && entry.data === UPGRADE_TEXT) this.#outcome().updates.push({ type: 'moved' });
     if (isUpgradeNotice(entry)) this.#notices?.push(entry);
   }
 

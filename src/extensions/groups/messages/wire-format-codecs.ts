@@ -60,13 +60,6 @@ export interface MessageCodec {
   signed(position: Position, fields: MessageFields, sign: (body: unknown) => Uint8Array): Entry;
 }
 
-/** The format of group protocol v1: number, time, data and link. The time is also the sort key. */
-export const TIMED_MESSAGES: MessageCodec = {
-  entryOf: timedEntryOf,
-  entriesIn: (list, contexts) => provenIn(list, timedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
-  signed: (position, fields, sign) => inlineEntry({ ...position, at: position.order }, fields, sign),
-};
-
 /** The format of v2, which adds a Lamport timestamp and the optional {@link MessageFields}. It also reads v1's. */
 export const COUNTED_MESSAGES: MessageCodec = {
   entryOf: countedEntryOf,
@@ -74,22 +67,14 @@ export const COUNTED_MESSAGES: MessageCodec = {
   signed: (position, fields, sign) => inlineEntry(capped(position), withShortChange(fields), sign, position.order),
 };
 
-function timedEntryOf(signed: Uint8Array): Entry | undefined {
-  return inlineEntryOf(signed, true);
-}
-
 function countedEntryOf(signed: Uint8Array): Entry | undefined {
-  return inlineEntryOf(signed, false);
-}
-
-function inlineEntryOf(signed: Uint8Array, isTimed: boolean): Entry | undefined {
   const heapBefore = beforeDecoding(signed);
   const body = bodyOf(signed);
   if (!Array.isArray(body)) return undefined;
   const entry = entryIn(body, body[2], signed, LINK_BYTES);
   if (entry === undefined) return undefined;
   const dense = entry.isUnreadable === true ? undefined : denseDataOf(signed, heapBefore, inlineDecoderOf);
-  return withDense(isTimed && body.length !== 4 ? { ...entry, order: entry.at } : entry, dense?.keep(entry.data));
+  return withDense(entry, dense?.keep(entry.data));
 }
 
 function inlineDecoderOf(signed: Uint8Array): () => unknown {

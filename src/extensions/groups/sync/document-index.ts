@@ -9,7 +9,6 @@ import type { EffectCollector } from '../core/effect-collector.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import { hasBegun, stateOf, type KeeperStoreKeys } from '../keepers/client/remote-store-state.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import type { GroupProtocol } from '../protocol-versions.ts';
 import type { AntiEntropy } from './anti-entropy.ts';
 import type { AppReplicas } from './app-replicas.ts';
 import type { LogProgress } from './log-progress.ts';
@@ -30,7 +29,6 @@ const MAX_CACHED_IDS = 16_384;
 export interface DocumentIndexPort {
   readonly our: PeerId;
   readonly saved: ReadonlyMap<string, unknown>;
-  readonly protocol: Pick<GroupProtocol, 'hasMap'>;
   readonly event: Pick<EffectCollector, 'save' | 'nowMs'>;
   readonly members: Pick<MembershipLog, 'isIn' | 'isUpgraded'>;
   readonly map: Pick<SharedMapWiring, 'replica' | 'noteAll'>;
@@ -115,9 +113,9 @@ export class DocumentIndex {
   }
 
   #write(): void {
-    const { our, protocol, members, map, keepers, event } = this.#port;
+    const { our, members, map, keepers, event } = this.#port;
     // After an upgrade, only the v3 core may write to the map.
-    if (!this.#isDue || !protocol.hasMap || !members.isIn(our) || members.isUpgraded === true) return;
+    if (!this.#isDue || !members.isIn(our) || members.isUpgraded === true) return;
     this.#isDue = false;
     const listed = new Set(this.#entries.filter(({ by }) => by === our).flatMap(namesIn));
     const names = fitting([...listed, ...this.#held]);

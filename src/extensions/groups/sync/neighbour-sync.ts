@@ -18,7 +18,6 @@ import type { SyncState } from '../core/group-update-types.ts';
 import { HEARTBEATS, type EphemeralMessages } from '../presence/ephemeral-messages.ts';
 import { NonMemberSyncGate, MEMBERSHIP_REPLICA } from '../membership/non-member-sync-gate.ts';
 import { PacketBatcher } from './packet-batcher.ts';
-import type { GroupProtocol } from '../protocol-versions.ts';
 import { shortHash, type Keyring } from '../keys/keyring.ts';
 import { SHARED } from './replica-names.ts';
 import { AntiEntropy, type SyncMessage, type AntiEntropyPort } from './anti-entropy.ts';
@@ -30,7 +29,6 @@ const TOO_LARGE = ' has more than 4 MiB, so members who lack it do not get it';
 
 export interface NeighboursPort {
   readonly our: PeerId;
-  readonly protocol: GroupProtocol;
   readonly event: EffectCollector;
   readonly members: MembershipLog;
   readonly log: MessageLog;
@@ -58,7 +56,7 @@ export class NeighbourSync {
   #wereIn: readonly PeerId[] | undefined;
 
   constructor(port: NeighboursPort) {
-    const { our, protocol, event, members, log, ring } = port;
+    const { our, event, members, log, ring } = port;
     this.#port = port;
     this.#goodbye = new GoodbyeTracker(our, members);
     this.#nonMemberGate = new NonMemberSyncGate({
@@ -74,7 +72,8 @@ export class NeighbourSync {
         return sealed !== undefined && event.outcome.unicasts.push({ to, sealed, hasDelta }) > 0;
       },
     });
-    this.sync = new AntiEntropy(this.#syncPort(), protocol.firstReplicas);
+    // `more` has a group's v1 statements, which must arrive ahead of those that build on them.
+    this.sync = new AntiEntropy(this.#syncPort(), ['more', 'roll', 'secrets']);
   }
 
   /**
@@ -207,7 +206,7 @@ export class NeighbourSync {
 
   #syncPort(): AntiEntropyPort {
     const port = this.#port;
-    const { protocol, event, members } = port;
+    const { event, members } = port;
     return {
       send: (to, message) => {
         this.#nonMemberGate.sent(to, message);
@@ -224,7 +223,7 @@ export class NeighbourSync {
       mayGive: (peer, name) =>
         this.#nonMemberGate.mayGive(peer, name, this.#wereIn) &&
         (!name.startsWith(SHARED) || this.sync.summaryAt(peer, MEMBERSHIP_REPLICA) !== undefined),
-      tipsFor: (peer) => (protocol.detectsForks && members.mayRead(peer) ? port.forks.tipsOf(peer) : []),
+      tipsFor: (peer) => (members.mayRead(peer) ? port.forks.tipsOf(peer) : []),
       learned: (peer, summaries) => this.#learned(peer, summaries),
       reviewed: () => port.keepers.reviewSoon('neighbours'),
       tooLarge: (name) =>

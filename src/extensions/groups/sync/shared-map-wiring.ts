@@ -3,13 +3,11 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { GroupCredentials } from '../keys/group-credentials.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
-import type { GroupProtocol } from '../protocol-versions.ts';
 import { MOVED_COPY, moveNoticesIn } from './move-notices.ts';
 import { SharedMap, type MapEntry, type MapPort } from './shared-map.ts';
 
 export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'> {
   readonly credentials: GroupCredentials;
-  readonly protocol: GroupProtocol;
   readonly members: MembershipLog;
   /** When this device was last restored from a backup, if ever. */
   restored(): number | undefined;
@@ -84,14 +82,13 @@ export class SharedMapWiring {
 
   /**
    * Writes values that all members get. `null` deletes one.
-   * @returns `false`, refusing the event, if the protocol has no map, this device is no member, or its quota is
+   * @returns `false`, refusing the event, if this device is no member or its quota is
    * exceeded
    */
   put(values: Readonly<Record<string, unknown>>): boolean {
-    const { our, protocol, members, restored, wrote } = this.#port;
+    const { our, members, restored, wrote } = this.#port;
     const outcome = this.#port.outcome();
-    if (!protocol.hasMap) outcome.refused ??= 'old-rules';
-    else if (!members.isIn(our)) outcome.refused ??= 'not-a-member';
+    if (!members.isIn(our)) outcome.refused ??= 'not-a-member';
     else if (this.replica.put(values, restored())) wrote();
     else outcome.refused ??= 'map-full';
     return outcome.refused === undefined;

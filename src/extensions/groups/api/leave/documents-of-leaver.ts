@@ -23,11 +23,11 @@ const mergedKey = (author: string, number: number): string => `merged-document/$
 
 /** Appends the whole document to this device's log. @returns `false` if the group takes no entry of that size */
 export function appendDocument(core: GroupCore, our: Entry['author'], name: string, replica: Replica): boolean {
-  const { protocol, apps, unconfirmedData } = core;
+  const { apps, unconfirmedData } = core;
   // A delta that was cut short exceeds the limit, too.
   const data = [name, replica.missing(null, 2 * MAX_BYTES)];
   const { length } = encodePayload(data, Infinity);
-  if (!protocol.hasApps || length > Math.min(MAX_BYTES, apps.maxBytes - apps.log.bytes)) return false;
+  if (length > Math.min(MAX_BYTES, apps.maxBytes - apps.log.bytes)) return false;
   core.append({ data, changes: { id: DOCUMENT, isTakenBack: false } });
   core.save({ [mergedKey(our, core.author.past.number)]: true });
   unconfirmedData.logged(name);
@@ -36,8 +36,7 @@ export function appendDocument(core: GroupCore, our: Entry['author'], name: stri
 
 /** Names the documents' unsent files in the log, since members ask a leaver only for the files of its entries. */
 export function appendFilesOfDocuments(core: GroupCore): void {
-  const { protocol, unconfirmedData } = core;
-  if (!protocol.hasApps) return;
+  const { unconfirmedData } = core;
   const unsent = unconfirmedData.sharedFiles.all.flatMap(({ attachment, item }) =>
     item !== undefined && unconfirmedData.files.has(attachment.file) ? [attachment] : [],
   );

@@ -50,7 +50,6 @@ export class LinkIssuer {
     const [{ node, registry }, { name }] = [this.#port, handle];
     expect(!device, 'device', 'to be left out with `anyMember`: only you can let in a device of your own', device);
     expectCount('people', maxUses, MAX_PEOPLE);
-    if (!handle.protocol.revokesGrants) throw refusalOf('old-rules', name);
     const members = await this.#contacts(handle);
     const token = primitives().randomBytes(TOKEN_BYTES);
     const [link, expiresMs] = [tokenHash(token), node.clock.now() + INVITE_LIFE_MS];

@@ -1,6 +1,5 @@
 /**
- * Decodes the membership statements of group protocol v1. A malformed one is `undefined`; nothing here throws. Release
- * 0.1 refuses a statement with an unknown field, and {@link SignedV1Statement.isExtended} marks those.
+ * Decodes the membership statements of group protocol v1. A malformed one is `undefined`; nothing here throws.
  */
 import * as z from 'zod/mini';
 import { isPeerId, type PeerId } from '../../../../base/ids.ts';
@@ -24,12 +23,6 @@ const remove = z.object({
   secret: z.union([hash, z.literal('')]),
 });
 const profile = z.object({ type: z.literal('profile'), person: peer, name, at });
-/** The statements that release 0.1 accepts. */
-const strictStatement = z.discriminatedUnion('type', [
-  z.strictObject(add.shape),
-  z.strictObject(remove.shape),
-  z.strictObject(profile.shape),
-]);
 const statement = z.discriminatedUnion('type', [
   add,
   remove,
@@ -55,15 +48,6 @@ export function decodeV1Statement(signed: Uint8Array): SignedV1Statement | undef
   const body = bodyOf(signed);
   const { type } = (body ?? {}) as { readonly type?: unknown };
   if (signed.length > (GRANT_TYPES.has(type) ? MAX_STATEMENT_BYTES : MAX_OTHER_BYTES)) return undefined;
-  const plain = strictStatement.safeParse(body).data;
-  const read = plain ?? (GRANT_TYPES.has(type) || type === 'name' ? statement : unknown).safeParse(body).data;
-  if (read === undefined) return undefined;
-  const isExtended = plain === undefined;
-  return {
-    id: shortHash(signed),
-    by: authorOf(signed),
-    statement: read,
-    signed,
-    ...(isExtended && { isExtended }),
-  };
+  const read = (GRANT_TYPES.has(type) || type === 'name' ? statement : unknown).safeParse(body).data;
+  return read && { id: shortHash(signed), by: authorOf(signed), statement: read, signed };
 }

@@ -10,7 +10,6 @@
  */
 import { assert } from '../../../../base/errors.ts';
 import type { PeerId } from '../../../../base/ids.ts';
-import { keepNewest } from '../../../../base/util/fifo-eviction.ts';
 import { v1NameOf } from '../../../../marks/v1-name.ts';
 import type { Member } from '../membership-log.ts';
 
@@ -51,8 +50,6 @@ export interface SignedV1Statement<S extends V1Statement = V1Statement> {
   readonly by: PeerId;
   readonly statement: S;
   readonly signed: Uint8Array;
-  /** True if release 0.1 cannot read the statement, since it has a type or a field that 0.1 does not know. */
-  readonly isExtended?: boolean;
 }
 
 /** The most devices in a group, and the most that one person may admit (our choice). */
@@ -63,8 +60,6 @@ const MAX_GRANTS: number = 4 * MAX_DEVICES;
 const MAX_GRANTS_EACH: number = 4 * MAX_ADMITTED;
 /** The most statements of unknown types that each device can have (our choice). The newest stay. */
 const MAX_UNKNOWN_EACH = 16;
-/** The most ids of dropped statements that a roster remembers: as many as may count. */
-const MAX_DROPPED = 4_096;
 /** The id of the creator's grant, which no `add` makes. */
 const CREATION = 'creation';
 
@@ -90,8 +85,6 @@ export class V1Roster {
   #statements: ReadonlyMap<string, SignedV1Statement> = new Map();
   #grants: readonly V1Grant[] = [];
   #members: ReadonlyMap<PeerId, Member> = new Map();
-  /** Ids of received statements that do not count. Anti-entropy does not request them again until the log changes. */
-  readonly #dropped = new Set<string>();
 
   constructor(creator: PeerId) {
     this.creator = creator;
@@ -105,9 +98,7 @@ export class V1Roster {
   learn(statements: readonly SignedV1Statement[]): boolean {
     const before = [...this.#statements.keys()];
     this.#read([...this.#statements.values(), ...statements]);
-    const isChanged = before.length !== this.#statements.size || before.some((id) => !this.#statements.has(id));
-    if (isChanged) this.#dropped.clear();
-    return isChanged;
+    return before.length !== this.#statements.size || before.some((id) => !this.#statements.has(id));
   }
 
   /** All statements that count. */
@@ -119,42 +110,9 @@ export class V1Roster {
     return this.#statements.has(id);
   }
 
-  /** Whether the statement with this id is stored, or was received and discarded because it does not count. */
-  knows(id: string): boolean {
-    return this.has(id) || this.#dropped.has(id);
-  }
-
-  /** Records that a peer sent these statements, for {@link knows}. Call it after {@link learn}. */
-  noteReceived(ids: readonly string[]): void {
-    for (const id of ids) if (!this.has(id)) this.#dropped.add(id);
-    keepNewest(this.#dropped, MAX_DROPPED);
-  }
-
   /** All grants that count. Each comes after the grant of its inviter, so the creator's is first. */
   get evaluatedGrants(): readonly V1Grant[] {
     return this.#grants;
-  }
-
-  get members(): ReadonlyMap<PeerId, Member> {
-    return this.#members;
-  }
-
-  isIn(device: PeerId): boolean {
-    return this.#members.get(device)?.isIn === true;
-  }
-
-  /** Whether the device is no longer a member because another device removed it, and not because it left. */
-  isRemoved(device: PeerId): boolean {
-    const isEnd = ({ by, statement }: SignedV1Statement<V1Removal>): boolean =>
-      by !== device && statement.device === device;
-    return !this.isIn(device) && this.#all<V1Removal>('remove').some(isEnd);
-  }
-
-  /** Whether another device of the same person has removed the device. */
-  isSingledOut(device: PeerId): boolean {
-    const isSibling = (by: PeerId): boolean =>
-      by !== device && this.members.get(by)?.person === this.members.get(device)?.person;
-    return this.#all<V1Removal>('remove').some(({ by, statement }) => statement.device === device && isSibling(by));
   }
 
   /** The person's name: the full form if it matches the plain one, and otherwise the plain form. */
@@ -178,11 +136,6 @@ export class V1Roster {
     return this.#all<S>(type).filter(({ by }) => this.#members.get(by)?.person === person);
   }
 
-  /** The time of the newest statement of that type by the person's devices, or 0. */
-  newestAt(person: PeerId, type: 'profile' | 'name'): number {
-    return Math.max(0, ...this.#signedBy<Profile | Name>(person, type).map(({ statement }) => statement.at));
-  }
-
   /** The device's newest `profile` or `name` statement, as `type` selects. */
   lastOf(device: PeerId, type: 'profile' | 'name'): SignedV1Statement<Profile | Name> | undefined {
     return this.#all<Profile | Name>(type)
@@ -195,35 +148,6 @@ export class V1Roster {
   get secrets(): readonly string[] {
     const hashes = this.#all<V1Removal>('remove').map(({ statement }) => statement.secret);
     return [...new Set(hashes)].filter((hash) => hash !== '').sort();
-  }
-
-  /** Whether the device is a member, and the size limits allow it to admit one more device. */
-  canAdd(device: PeerId): boolean {
-    const signed = this.#all<Add>('add').filter(({ by }) => by === device);
-    const isWithinTotals = this.#grants.length < MAX_GRANTS && signed.length < MAX_GRANTS_EACH;
-    return this.isIn(device) && isWithinTotals && hasRoom(this.#grants, this.#members.get(device)?.person);
-  }
-
-  /** Whether `by` may remove `device`, which must be a member. */
-  canRemove(by: PeerId, device: PeerId): boolean {
-    const before = (grant: V1Grant): readonly V1Grant[] => this.#grants.slice(0, this.#grants.indexOf(grant));
-    return this.#openGrants(device).every(
-      (grant) => by === device || grant.above.some((up) => isFor(up, grant, { by, id: '' }, before(grant))),
-    );
-  }
-
-  /**
-   * Drafts the removal of a device.
-   * @param upTo the number of its last message
-   * @param secret the hash of a new epoch secret, or ""
-   */
-  removal(device: PeerId, upTo: number, secret: string): V1Removal {
-    const keeps = this.statements.filter(({ by }) => by === device).map(({ id }) => id);
-    return { type: 'remove', device, adds: this.#openGrants(device).map(({ add }) => add), keeps, upTo, secret };
-  }
-
-  #openGrants(device: PeerId): readonly V1Grant[] {
-    return this.#grants.filter((grant) => grant.device === device && grant.keeps === undefined);
   }
 
   #all<S extends V1Statement>(type: S['type']): SignedV1Statement<S>[] {

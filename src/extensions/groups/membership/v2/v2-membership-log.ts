@@ -35,6 +35,10 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     return this.#v1.lastOf(device, 'profile') !== undefined || this.roster.profileBy(device) !== undefined;
   }
 
+  wasInV1(device: PeerId): boolean {
+    return this.#v1.evaluatedGrants.some((grant) => grant.device === device);
+  }
+
   /** No translated statement has the creator's name. */
   override nameOf(person: PeerId): string {
     const name = super.nameOf(person);
