@@ -113,7 +113,6 @@ const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
   moveTo: true,
   proposals: true,
   follow: true,
-  renew: true,
   upgrade: true,
   protocolVersion: true,
   leave: true,

@@ -14,7 +14,7 @@ function namesOf(object: object): string[] {
 test('a node, its friends, groups and apps have only what their types name', async () => {
   const [[node, group]] = await new Friends().group('Ann');
   expect(namesOf(group).join(' ')).toBe(
-    'attach close edit events$ file follow handOver hasOlder history history$ invite inviters keepers keepers$ leave markRead messages$ moveTo mute name people people$ placesLeft proposals protocolVersion remove renew send setInviters setRole share show showOlder takeBack takeOver uninvite unread upgrade',
+    'attach close edit events$ file follow handOver hasOlder history history$ invite inviters keepers keepers$ leave markRead messages$ moveTo mute name people people$ placesLeft proposals protocolVersion remove send setInviters setRole share show showOlder takeBack takeOver uninvite unread upgrade',
   );
   // `remains` is of these tests.
   expect(namesOf(node).join(' ')).toBe(

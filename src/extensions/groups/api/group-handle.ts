@@ -69,7 +69,6 @@ export class GroupHandle<T = unknown> extends GroupContext implements Group<T> {
   readonly handOver: Group['handOver'] = (...given) => this.#roles((calls) => calls.handOver(...given));
   readonly takeOver: Group['takeOver'] = (...given) => this.#roles((calls) => calls.takeOver(...given));
   readonly follow: Group['follow'] = (id) => this.#roles((calls) => calls.follow(id));
-  readonly renew: Group['renew'] = () => Promise.resolve();
   readonly upgrade: Group['upgrade'] = () => this.#membership.upgrade();
   readonly leave: Group['leave'] = (options) => this.#closing.leave(options);
   readonly close: Group['close'] = () => this.#closing.close();

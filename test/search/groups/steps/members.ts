@@ -335,10 +335,4 @@ export const MEMBERS = {
         expectEffect(world, device, 'leave', () => !device.node!.groups.includes(name));
     },
   ),
-
-  renew: inGroup(
-    0.3,
-    anywhere,
-    async (world, { device, group }) => void (await world.try(device, () => group.renew())),
-  ),
 };
