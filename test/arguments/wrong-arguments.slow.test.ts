@@ -20,8 +20,7 @@ afterEach(async () => {
 async function newWorld(): Promise<World> {
   const [friends, dir] = [new Friends(), await mkdtemp(join(tmpdir(), 'hearsay-arguments-'))];
   closers.push(() => rm(dir, { recursive: true }));
-  // A group without roles would refuse some calls whatever their arguments are.
-  const node = await friends.node('Ann', { dir, store: undefined as never, groupProtocol: 3 });
+  const node = await friends.node('Ann', { dir, store: undefined as never });
   const bob = await friends.node('Bob');
   closers.push(() => node.close());
   const group = await node.group<string>('trip');

@@ -6,6 +6,7 @@ import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { pause, until } from '../../../support/until.ts';
 import { Devices, GONE, photo, share, type Trip } from './take-back.ts';
+import { foundingUnder } from '../support/under-v2.ts';
 
 async function takeBack(from: Trip, to: Trip, id: string): Promise<void> {
   await from.takeBack(id);
@@ -44,7 +45,7 @@ test.each([
   async ({ kind, groupProtocol }) => {
     const devices = new Devices();
     const open = async (name: string): Promise<[HearsayNode, Trip]> => {
-      const node = await devices.start(name, today, { groupProtocol, storeForFriends: false });
+      const node = foundingUnder(groupProtocol, await devices.start(name, today, { storeForFriends: false }));
       return [node, await node.group('trip')];
     };
     let [ann, hers] = await open('ann');

@@ -427,7 +427,7 @@ describe('under group protocol v3', () => {
   /** Ann owns the group, and has let in Bob and Dan. */
   async function ranked() {
     const friends = new Friends();
-    const ann = await friends.node('Ann', { groupProtocol: 3 });
+    const ann = await friends.node('Ann');
     const [trip, bob, dan] = [await ann.group<string>('trip'), await friends.node('Bob'), await friends.node('Dan')];
     const [atBob, atDan] = [
       await bob.accept<string>(await trip.invite()),
@@ -495,7 +495,7 @@ describe('under group protocol v3', () => {
 
   test('the inviter forgets the keys of a link that has ended, and none of one that is open', async () => {
     const friends = new Friends();
-    const trip = await (await friends.node('Ann', { groupProtocol: 3 })).group<string>('trip');
+    const trip = await (await friends.node('Ann')).group<string>('trip');
     const open = await trip.invite({ ...ANY, people: 2 });
     await (await (await friends.node('Cat')).accept(open)).leave();
     await named(trip, 'Ann');

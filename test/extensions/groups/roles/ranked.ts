@@ -8,7 +8,7 @@ export async function rankedGroup<Names extends readonly string[]>(
 ): Promise<{ -readonly [I in keyof Names]: Device }> {
   const all: Device[] = [];
   for (const name of names) {
-    const device = await world.device(name, all.length === 0 ? { groupProtocol: 3 } : {});
+    const device = await world.device(name);
     await (all[0] === undefined ? device.open() : device.join(all[0]));
     all.push(device);
   }

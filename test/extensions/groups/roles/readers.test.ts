@@ -175,7 +175,7 @@ test('take-backs of a reader are no void messages, unless they take nothing back
 
 test("void calls do not use up the quota of a group's apps", async () => {
   const world = new Timed();
-  const ann = await world.device('Ann', { groupProtocol: 3, limits: { maxSavedBytes: 2 ** 20 } });
+  const ann = await world.device('Ann', { limits: { maxSavedBytes: 2 ** 20 } });
   await ann.open();
   const bob = await (await world.device('Bob')).join(ann);
   await done(world, ann.trip.setRole(bob.id, 'reader'));

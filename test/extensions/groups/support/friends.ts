@@ -3,20 +3,21 @@ import { MemoryLevel } from 'memory-level';
 import { filter, firstValueFrom } from 'rxjs';
 import type { Group, HearsayNode } from '../../../../src/index.ts';
 import { newRemains, TestNetwork, type Remains, type TestOptions } from '../../../support/nodes.ts';
+import { foundingUnder } from './under-v2.ts';
 
 export type Friend = HearsayNode & { readonly remains: Remains };
 
 export class Friends {
   readonly network: TestNetwork = new TestNetwork();
-  readonly #options: TestOptions;
+  readonly #groupProtocol: 2 | 3 | undefined;
 
   /** @param groupProtocol of the groups that these nodes create. By default, as a node chooses */
   constructor(groupProtocol?: 2 | 3) {
-    this.#options = groupProtocol === undefined ? {} : { groupProtocol };
+    this.#groupProtocol = groupProtocol;
   }
 
-  node(name: string, options: TestOptions = {}, remains: Remains = newRemains(name)): Promise<Friend> {
-    return this.network.node(name, { name, ...this.#options, ...options }, remains);
+  async node(name: string, options: TestOptions = {}, remains: Remains = newRemains(name)): Promise<Friend> {
+    return foundingUnder(this.#groupProtocol, await this.network.node(name, { name, ...options }, remains));
   }
 
   /** The same person with the same disk, after a restart. */

@@ -8,6 +8,9 @@ import { startNode } from '../../../../src/node/node.ts';
 import { VirtualTime } from '../../../../src/tools/sim/apps/virtual-time.ts';
 import { createIdentity } from '../../../../src/transport/identity.ts';
 import { MemoryNetwork } from '../../../../src/transport/memory-transport.ts';
+import { foundingUnder, type Founding } from './under-v2.ts';
+
+type DeviceOptions = Partial<NodeOptions> & Founding;
 
 const RAW = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 const worlds: Timed[] = [];
@@ -30,7 +33,7 @@ export class Timed {
     worlds.push(this);
   }
 
-  async device(name: string, options: Partial<NodeOptions> = {}, start = startNode): Promise<Device> {
+  async device(name: string, options: DeviceOptions = {}, start = startNode): Promise<Device> {
     const device = new Device(this, name, start);
     this.devices.push(device);
     return device.start(options);
@@ -40,8 +43,7 @@ export class Timed {
   async group<Names extends readonly string[]>(...names: Names): Promise<{ -readonly [I in keyof Names]: Device }> {
     const all: Device[] = [];
     for (const name of names) {
-      const { groupProtocol } = this;
-      const device = await this.device(name, groupProtocol === undefined ? {} : { groupProtocol });
+      const device = await this.device(name, { groupProtocol: this.groupProtocol });
       await (all[0] === undefined ? device.open() : device.join(all[0]));
       all.push(device);
     }
@@ -75,13 +77,18 @@ export class Device {
     [this.#world, this.#name, this.#start, this.#host] = [world, name, start, `host-${world.devices.length}`];
   }
 
-  async start(options: Partial<NodeOptions> = {}, opens = true): Promise<this> {
+  async start({ groupProtocol, ...options }: DeviceOptions = {}, opens = true): Promise<this> {
     const { time, network } = this.#world;
     await loadAll();
     const { identity, store } = this;
     const given = { identity, store, name: this.#name, clock: time.clockOf(0), direct: false, storeForFriends: false };
     const where = { transports: [network.transport(this.#host)], listen: `memory://${this.#host}` };
-    const starting = this.#start({ ...given, ...where, ...options });
+    const all = { ...given, ...where, ...options };
+    // 0.12 has an option for the version.
+    const starting =
+      this.#start === startNode
+        ? startNode(all).then((node) => foundingUnder(groupProtocol, node))
+        : this.#start({ ...all, ...(groupProtocol && { groupProtocol }) });
     // Opening a backup takes real time, and needs no other node.
     this.node = await (options.link === undefined ? starting : time.until(starting));
     this.#isRunning = true;

@@ -10,6 +10,7 @@ import { startNode } from '../../../../../src/node/node.ts';
 import { VirtualTime } from '../../../../../src/tools/sim/apps/virtual-time.ts';
 import { createIdentity } from '../../../../../src/transport/identity.ts';
 import { MemoryNetwork } from '../../../../../src/transport/memory-transport.ts';
+import { foundingUnder, type Founding } from '../../support/under-v2.ts';
 
 export const RELAY = 'memory://relay';
 const DAY_MS = 86_400_000;
@@ -37,8 +38,10 @@ export class Family {
   }
 
   /** Ann has written "milk" in the group "board", and is online. */
-  async ann(options: Partial<NodeOptions> = {}): Promise<Storage> {
-    const ann = await (await this.storage({ name: 'Ann', ...options })).open();
+  async ann({ groupProtocol, ...options }: Partial<NodeOptions> & Founding = {}): Promise<Storage> {
+    const ann = await this.storage({ name: 'Ann', ...options });
+    foundingUnder(groupProtocol, ann.node);
+    await ann.open();
     await ann.say('milk');
     return ann;
   }

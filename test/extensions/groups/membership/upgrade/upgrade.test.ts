@@ -15,6 +15,7 @@ import { openDoc } from '../../../../../src/integrations/yjs/index.ts';
 import { done, keeperOf, rolesAt, startAll, stopAll } from '../../roles/ranked.ts';
 import { Timed, type Device } from '../../support/timed.ts';
 import '../../../../support/cheap-scrypt.ts';
+import { foundingUnder } from '../../support/under-v2.ts';
 
 const versionsAt = (...devices: readonly Device[]): number[] => devices.map(({ trip }) => trip.protocolVersion);
 const shellOf = ({ trip }: Device): GroupShell => (implementationOf(trip) as GroupHandle).shell;
@@ -91,12 +92,11 @@ test('a newcomer gets a file from before the upgrade', async () => {
     return createNode({
       name,
       dir,
-      groupProtocol: 2,
       transports: [network.transport(name)],
       listen: `memory://${name}`,
     });
   };
-  const nodes = [await node('Ann'), await node('Bob')] as const;
+  const nodes = [foundingUnder(2, await node('Ann')), await node('Bob')] as const;
   const ann = await nodes[0].group<Attachment>('trip');
   await ann.send(await ann.attach(new File(['the tickets'], 'tickets.txt')));
   await ann.upgrade();

@@ -29,7 +29,7 @@ class Devices {
 
   async start(name: string, options: Partial<NodeOptions> = {}): Promise<HearsayNode> {
     const where = { dir: join(this.#root, name), transports: [this.#network.transport(name)] };
-    nodes.push(await createNode({ ...where, listen: `memory://${name}`, name, groupProtocol: 3, ...options }));
+    nodes.push(await createNode({ ...where, listen: `memory://${name}`, name, ...options }));
     return nodes.at(-1)!;
   }
 
