@@ -6,10 +6,12 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { buildRelease } from './build-release.ts';
 import { packFixture } from './fixture.ts';
-import { releaseNamed } from './releases.ts';
+import { releaseNamed, type Release } from './releases.ts';
 import type { Scene, Stage } from './scene.ts';
+import { groups, groupsOfV2 } from './scenes/groups.ts';
+import { keeper, keeperOfV1 } from './scenes/keeper.ts';
 
-const SCENES: readonly Scene[] = [];
+const SCENES: readonly Scene[] = [groups, groupsOfV2, keeper, keeperOfV1];
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
@@ -22,16 +24,26 @@ if (unknown !== undefined)
 
 const home = mkdtempSync(join(tmpdir(), 'hearsay-freeze-'));
 process.on('exit', () => rmSync(home, { recursive: true, force: true }));
-for (const release of positionals.map(releaseNamed)) {
-  const built = mkdtempSync(join(home, 'release-'));
-  await buildRelease(release.commit, built);
-  const load: Stage['load'] = (name) => import(pathToFileURL(join(built, `${name}.mjs`)).href);
+const builds = new Map<Release, string>();
+
+async function stageOf(release: Release, folder: string): Promise<Stage> {
+  const built = builds.get(release) ?? mkdtempSync(join(home, 'release-'));
+  if (!builds.has(release)) await buildRelease(release.commit, built);
+  builds.set(release, built);
+  return {
+    release,
+    folder,
+    load: (name) => import(pathToFileURL(join(built, `${name}.mjs`)).href),
+    under: (name) => stageOf(releaseNamed(name), folder),
+  };
+}
+
+for (const release of positionals.map(releaseNamed))
   for (const scene of SCENES) {
     if (!scene.isFor(release) || values.only?.includes(scene.name) === false) continue;
-    const folder = mkdtempSync(join(home, 'fixture-'));
-    packFixture(release.name, scene.name, folder, await scene.write({ release, folder, load }));
+    const stage = await stageOf(release, mkdtempSync(join(home, 'fixture-')));
+    packFixture(release.name, scene.name, stage.folder, await scene.write(stage));
     console.log(`${release.name}/${scene.name}`);
   }
-}
 // A release can leave a timer running after `close()`.
 process.exit(0);

@@ -8,6 +8,8 @@ export interface Stage {
   readonly folder: string;
   /** Imports a module of the release. */
   load<Name extends keyof Modules>(name: Name): Promise<Modules[Name]>;
+  /** The same folder for an earlier release, which writes there first. */
+  under(release: string): Promise<Stage>;
 }
 
 /** Lets a release use some of its features. */

@@ -1,0 +1,67 @@
+/**
+ * Kim is a friend of Ann and of Bob, and the keeper of their group `trip`. While Bob was offline, Ann has written a
+ * message, sent a file and changed a document. So Bob can get those from Kim alone.
+ */
+import type { Group } from '../../../src/index.ts';
+import { befriend, Nodes, settle, until } from '../nodes.ts';
+import type { Scene, Stage } from '../scene.ts';
+import { linesOf, openText, sendFile, viewOfGroup, type GroupView } from '../views.ts';
+
+export interface FrozenKeeper {
+  readonly views: Readonly<Record<'ann' | 'bob', GroupView>>;
+}
+
+/** The text of the document `plan`, which Bob has never had. */
+export const KEPT_PLAN = 'Kept for Bob';
+
+const isKept = ({ keepers }: Group): boolean => keepers.some(({ hasAll }) => hasAll);
+
+/** Lets a release found `trip` with Ann, Bob and one message. */
+export async function foundTrip(stage: Stage): Promise<void> {
+  const nodes = new Nodes(await stage.load('index'), stage.folder);
+  const atAnn = await (await nodes.start('ann')).group('trip');
+  await atAnn.send('one');
+  const atBob = await (await nodes.start('bob')).accept(await atAnn.invite());
+  await until(() => linesOf(atBob).join() === 'Ann: one' && atAnn.people.length === 2);
+  await nodes.stopAll();
+}
+
+async function write(stage: Stage): Promise<FrozenKeeper> {
+  const { minor } = stage.release;
+  const nodes = new Nodes(await stage.load('index'), stage.folder);
+  const [ann, bob, kim] = [await nodes.start('ann'), await nodes.start('bob'), await nodes.start('kim')];
+  for (const member of [ann, bob]) await befriend(kim, member);
+  const [atAnn, atBob] = [await ann.group('trip'), await bob.group('trip')];
+  await atBob.send('two');
+  await until(() => atAnn.history.length === 2 && isKept(atAnn) && isKept(atBob));
+  const bobs = await viewOfGroup(atBob, minor);
+  await nodes.stop('bob');
+  (await openText(await stage.load('yjs'), atAnn, 'plan')).insert(0, KEPT_PLAN);
+  await atAnn.send('only the keeper has this');
+  await sendFile(atAnn, 'map.txt');
+  await settle();
+  await until(() => isKept(atAnn));
+  const anns = await viewOfGroup(atAnn, minor);
+  await nodes.stop('ann');
+  await nodes.stopAll();
+  return { views: { ann: anns, bob: bobs } };
+}
+
+export const keeper: Scene = {
+  name: 'keeper',
+  isFor: ({ minor }) => minor >= 2,
+  async write(stage) {
+    await foundTrip(stage);
+    return write(stage);
+  },
+};
+
+/** 0.1 has founded the group, and had no keepers. Later releases have run it under protocol v1. */
+export const keeperOfV1: Scene = {
+  name: 'keeper-v1',
+  isFor: ({ minor }) => minor >= 2 && minor <= 12,
+  async write(stage) {
+    await foundTrip(await stage.under('0.1'));
+    return write(stage);
+  },
+};
