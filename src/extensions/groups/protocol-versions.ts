@@ -59,7 +59,7 @@ const UPGRADED: GroupProtocol = {
   membership: (our, creator) => new UpgradedMembershipLog(our, creator),
 };
 
-/** The group protocol version that a group with these credentials speaks now. */
+/** The group protocol version that a group with these credentials speaks now. The reader of v2 also reads v1. */
 export function protocolOf({ rules = 1, began }: Pick<GroupCredentials, 'rules' | 'began'>): GroupProtocol {
   return rules <= 2 ? V2 : began === undefined ? V3 : UPGRADED;
 }

@@ -40,7 +40,7 @@ import {
 } from './backup-content.ts';
 import { bytesOf, decryptBackup, encryptBackup } from './backup-file.ts';
 import { eraseReplaced, expectOnlyEmptyGroups } from './empty-groups.ts';
-import { movesFromV1 } from '../../groups/invites/move-from-v1.ts';
+import { movedInBackup } from '../../groups/lifecycle/from-v1/move-from-v1.ts';
 import { admitOffline, membersOf } from '../../groups/invites/offline-device-admission.ts';
 import { badBackup, makeWords } from './backup-passphrase.ts';
 import { LAST_BACKUP_KEY } from './last-backup-time.ts';
@@ -186,12 +186,7 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
     throw badBackup('data', 'A later version of hearsay made this backup. Update hearsay, and try again.');
   const { name } = content;
   const spare = identityFromSeed(content.spare);
-  const moved = { ...content.saved };
-  const read = (agent: string): Promise<Map<string, Uint8Array>> =>
-    Promise.resolve(new Map(Object.entries(moved[agent] ?? {})));
-  for (const { agent, saves = [], isErasure } of await movesFromV1(read))
-    if (isErasure === true) delete moved[agent];
-    else moved[agent] = { ...moved[agent], ...Object.fromEntries(saves.map(({ key, value }) => [key, value!])) };
+  const moved = await movedInBackup(content.saved);
   const { saved } = withDevice(moved, spare, identity, given ?? name ?? SPARE_KEY_NAME, device);
   // Files go ahead of the commit: after a crash or a full disk, the next start repeats the whole restore.
   if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);

@@ -13,15 +13,10 @@ import type { GroupUpdate } from './group-update-types.ts';
 import type { EventOutcome } from './event-outcome.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
 import type { RoleEnforcement } from '../roles/role-enforcement.ts';
-import { APP_VALUES } from './group-storage.ts';
+import { APP_VALUES, isAdopted } from './group-storage.ts';
 
 /** The interval at which shared data are polled for changes, in ms (our choice: a little less than one tick). */
 const POLL_INTERVAL_MS = 4_000;
-/**
- * The keys that an upgrade does not copy: keepers' state, which is valid for one version. The lists of earlier stores
- * and former keepers are copied, since they may lead to the only copy of a document.
- */
-const NOT_ADOPTED = /^keeper(?!-retired|-former)/;
 
 export class GroupCore extends CoreComponents {
   /** `undefined` if the group's protocol version has no roles. */
@@ -153,7 +148,7 @@ export class GroupCore extends CoreComponents {
 
   /** At a protocol upgrade, copies the values that the group had saved under the previous version's topic. */
   adopt(saved: ReadonlyMap<string, unknown>): void {
-    for (const [key, value] of saved) if (!NOT_ADOPTED.test(key)) this.event.save(key, value);
+    for (const [key, value] of saved) if (isAdopted(key)) this.event.save(key, value);
   }
 
   /** Merges statements and messages from elsewhere, mostly from the previous topic after an upgrade. */

@@ -4,7 +4,7 @@
  */
 import { defer, merge, of, Subject, type Observable } from 'rxjs';
 import type { Clock } from '../../../base/clock.ts';
-import { HearsayError } from '../../../base/errors.ts';
+import { assert, HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
 import type { KeeperRegistry } from '../keepers/client/keeper-registry.ts';
@@ -30,6 +30,7 @@ import type { GossipMark, EventOutcome } from './event-outcome.ts';
 import { distantMembers, mayBeEclipsed } from './eclipse-checks.ts';
 import { ReceiptSender } from '../messages/receipt-sender.ts';
 import { APP_VALUES } from './group-storage.ts';
+import { resumeAfterMove } from '../lifecycle/from-v1/resume-after-move.ts';
 
 /** The mark of anti-entropy packets between neighbours. */
 const SYNC = 'sync';
@@ -69,6 +70,7 @@ export async function runGroup(
   retention: Retention,
   isOwn: (device: PeerId) => boolean = () => false,
 ): Promise<GroupShell> {
+  assert(versionOf(saved) > 1, 'a group of protocol v1 moves to v2 before it runs');
   const profile: OwnProfile = {
     person: saved.person ?? port.our,
     isOwn,
@@ -81,6 +83,7 @@ export async function runGroup(
   };
   const group = new GroupShell(port, saved, profile, retention);
   group.topic = await port.open(group.name, { Broadcast, DurableValues }, (values) => group.begin(values));
+  resumeAfterMove(group);
   group.findKeepers();
   return group;
 }

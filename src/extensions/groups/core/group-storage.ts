@@ -30,6 +30,27 @@ export const KEY_ROTATION = 'renewal';
 /** The key of a flag: some stored message has a form that may be unreadable. */
 export const HAS_EXTENDED = 'later';
 
+/** A key in the app's values: the topic of the group that this one has copied. It is saved in the copy's commit. */
+export const COPIED = 'copied';
+/** The key of the epoch secrets with which this device left protocol v1. They name the group's v1 store at a keeper. */
+export const V1_SECRETS = 'keeper-retired-v1';
+/** The key of the {@link V1Leftovers}, until the group has merged them. */
+export const V1_LEFTOVERS = 'v1-leftovers';
+
+/** Signed data of the v1 topic that may have arrived after the group's copy to v2. */
+export interface V1Leftovers {
+  readonly statements: readonly Uint8Array[];
+  readonly messages: readonly Uint8Array[];
+}
+
+/**
+ * Whether an upgrade copies the value with this key. The state of keepers is valid for one version, but the lists of
+ * earlier stores and former keepers may lead to the only copy of a document.
+ */
+export function isAdopted(key: string): boolean {
+  return !/^keeper(?!-retired|-former)/.test(key);
+}
+
 /** A key that exists for each author who has written an entry of an app. */
 export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
 

@@ -105,7 +105,7 @@ export interface ReturningFiles {
 }
 
 export interface Predecessor extends GroupCredentials {
-  /** Set by earlier releases once the successor had all the content. */
+  /** True if the successor has all the content. Usually the successor's own values say so. */
   readonly isCopied?: boolean;
   readonly before?: Predecessor;
 }
@@ -122,6 +122,8 @@ export interface SavedPendingLeave {
   readonly group: SavedGroup;
   /** Orders the pending leaves. */
   readonly sinceMs: number;
+  /** Names the folder of its files, if the group has moved from protocol v1 since the leave. */
+  readonly filesTopic?: string;
   /** When its messages and files are deleted. Absent until a handshake has confirmed the clock. */
   readonly untilMs?: number;
   /** True if there are {@link MAX_PENDING_LEAVES} newer pending leaves, so this group's data are to be deleted. */

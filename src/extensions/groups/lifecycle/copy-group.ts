@@ -7,13 +7,11 @@ import { PENDING_COPY_PREFIX, pendingCopiesIn } from '../history/pending-copies.
 import { ChangeIndex, isFinal } from '../messages/change-index.ts';
 import { discardFiles } from '../attachments/discard-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
+import { COPIED } from '../core/group-storage.ts';
 import { idOf, type PendingMessage } from '../history/history.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import { hashOfMessage } from '../keys/keyring.ts';
-
-/** The key under which a group records which group it has copied. It is saved in the same commit as the copy. */
-const COPIED = 'copied';
 
 /** Copies everything from one running group to another. It does so exactly once, even if the node crashes meanwhile. */
 export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void> {
@@ -22,9 +20,9 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   if (to.succeeds(from)) {
     if (!isCopied) await to.adopt(from, note);
     // Open documents would carry changes both ways, past the removals and roles of v3.
-    await from.command((core) => core.replicas.unshareAll());
+    return from.command((core) => core.replicas.unshareAll());
   }
-  if (isCopied || to.succeeds(from)) return;
+  if (isCopied) return;
   const news = (await firstValueFrom(from.updates$)) as Extract<GroupUpdate, { type: 'all' }>;
   // Decode the messages anew, since the app may have changed the objects in its history.
   const stored = news.entries.map(({ signed }) => protocolOf(from).messages.entryOf(signed)!);

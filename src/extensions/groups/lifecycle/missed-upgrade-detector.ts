@@ -88,6 +88,6 @@ function earlierNeighboursOf({ earlier }: GroupShell): readonly PeerId[] {
 
 /** A device without any profile is a newcomer or the spare key of a backup, and is not in the previous topic. */
 function isBehind({ our, members }: GroupShell, device: PeerId): boolean {
-  const hasRun = members.hasProfile(device) || members.wasInV1?.(device) === true;
+  const hasRun = members.hasProfile(device) || members.wasInV1(device);
   return device !== our && members.isIn(device) && hasRun && members.isBehind?.(device) === true;
 }

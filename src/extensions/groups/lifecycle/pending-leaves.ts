@@ -10,7 +10,7 @@ import { hasPassed } from '../../../base/confirmed-time.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { after } from '../api/after.ts';
 import { idOfGroup } from '../keys/group-credentials.ts';
-import type { SavedGroup } from '../invites/group-registry-agent.ts';
+import type { SavedGroup, SavedPendingLeave } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { FilesContext } from '../files/file-api-interfaces.ts';
@@ -54,10 +54,10 @@ export class PendingLeaves {
 
   /** Starts the saved pending leaves that do not run yet, and deletes those that the registry has given up. */
   resume(): void {
-    for (const { group, untilMs, isGivenUp } of this.#port.registry.pendingLeaves) {
-      const id = idOfGroup(group);
-      const { giveUp } = this.#running.get(id) ?? this.#begin(id, group, untilMs);
-      if (isGivenUp) giveUp.next(true);
+    for (const leave of this.#port.registry.pendingLeaves) {
+      const id = idOfGroup(leave.group);
+      const { giveUp } = this.#running.get(id) ?? this.#begin(id, leave);
+      if (leave.isGivenUp) giveUp.next(true);
     }
     const { registry, files, clock } = this.#port;
     for (const [id, { topic, untilMs }] of registry.returningFiles) {
@@ -110,28 +110,23 @@ export class PendingLeaves {
     for (const { giveUp } of this.#running.values()) giveUp.next(false);
   }
 
-  #begin(id: string, group: SavedGroup, untilMs: number | undefined): PendingLeave {
+  #begin(id: string, leave: SavedPendingLeave): PendingLeave {
     const giveUp = new ReplaySubject<boolean>(1);
     const forget = (): void => void this.#running.delete(id);
     // After a failure the entry stays on disk, and the next `resume` tries again.
-    const pending = { giveUp, over: this.#run(id, group, untilMs, giveUp).then(forget, forget) };
+    const pending = { giveUp, over: this.#run(id, leave, giveUp).then(forget, forget) };
     this.#running.set(id, pending);
     return pending;
   }
 
-  /** @param savedUntilMs when the messages are deleted, even if no member has them */
-  async #run(
-    id: string,
-    group: SavedGroup,
-    savedUntilMs: number | undefined,
-    giveUp$: Observable<boolean>,
-  ): Promise<void> {
+  async #run(id: string, leave: SavedPendingLeave, giveUp$: Observable<boolean>): Promise<void> {
     const { clock, registry } = this.#port;
-    const shell = await this.#port.run(group);
-    const files = new FilesOfLeaver(shell, this.#port.files, clock);
+    const shell = await this.#port.run(leave.group);
+    const topic = leave.filesTopic ?? shell.name;
+    const files = new FilesOfLeaver(shell, this.#port.files, clock, topic);
     const hasFiles = shell.core.unconfirmedData.files.all.size > 0;
     if (hasFiles) files.serve();
-    let untilMs = savedUntilMs;
+    let { untilMs } = leave;
     const isOver = (): boolean => untilMs !== undefined && hasPassed(untilMs, confirmedNow(clock));
     let cancel = (): void => undefined;
     const tick = (): void => {
@@ -150,15 +145,14 @@ export class PendingLeaves {
       let end = await firstValueFrom(merge(giveUp$, heard$));
       const owesLog = (): boolean => shell.core.unconfirmedData.owesLog && !isOver();
       const owesFiles = (): boolean => files.isNeeded && !isOver();
-      // Joining again waits for a receipt.
-      if (end === 'member') end = await this.#offer(id, owesLog, giveUp$, () => false);
+      if (end === 'member') end = await this.#offer(owesLog, giveUp$);
       if (end === 'member' && owesFiles()) {
         await deleteMessages(shell);
-        end = await this.#offer(id, owesFiles, giveUp$);
+        end = await this.#offer(owesFiles, giveUp$, () => this.#rejoining.has(id));
       }
       if (end === false) return;
       untilMs ??= clock.now() + OFFERED_MS;
-      const returning = { topic: shell.name, files: shell.core.unconfirmedData.onlyCopies.files, untilMs };
+      const returning = { topic, files: shell.core.unconfirmedData.onlyCopies.files, untilMs };
       if (end === 'member' && owesFiles()) await registry.command({ type: 'returning', id, returning });
       else if (hasFiles) await files.end(true);
       await shell.commandEarlier((core) => core.wipe());
@@ -182,20 +176,19 @@ export class PendingLeaves {
   }
 
   /**
-   * Waits while a member may need some data, or until the user joins again.
-   * @param isIdle false during a transfer, which a rejoining device waits for
+   * Waits while a member may need some data.
+   * @param isRejoining ends the wait after a few checks, for data that survive a return to the group
    * @returns `false` if the node closes first, and `true` if the leave is given up
    */
   async #offer(
-    id: string,
     isNeeded: () => boolean,
     giveUp$: Observable<boolean>,
-    isIdle: () => boolean = () => true,
+    isRejoining: () => boolean = () => false,
   ): Promise<'member' | boolean> {
     for (let checks = 0; isNeeded() && checks < CHECKS_BEFORE_REJOINING;) {
       const end = await firstValueFrom(merge(giveUp$, after(this.#port.clock, CHECK_MS)));
       if (typeof end === 'boolean') return end;
-      checks = this.#rejoining.has(id) && isIdle() ? checks + 1 : 0;
+      checks = isRejoining() ? checks + 1 : 0;
     }
     return 'member';
   }

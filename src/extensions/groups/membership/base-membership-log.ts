@@ -9,6 +9,7 @@ import type { Grant } from './grants.ts';
 import type { Expulsion, Member, OwnProfile } from './membership-log.ts';
 import type { BaseRoster } from './base-roster.ts';
 import type { ProfileStatement, Statement } from './statement-types.ts';
+import { V1Roster } from './v1/v1-roster.ts';
 
 /** The most ids of dropped statements that a log remembers: as many as a v3 group can have grants. */
 const MAX_UNUSED = 4_096;
@@ -24,12 +25,15 @@ interface RosterWithRights extends BaseRoster {
 export abstract class BaseMembershipLog<All extends RosterWithRights> {
   protected readonly our: PeerId;
   protected readonly roster: All;
+  /** The statements of protocol v1. Empty unless the group began under it. */
+  protected v1: V1Roster;
   /** Ids of dropped statements, which anti-entropy must not refetch. Cleared by each change: they may count then. */
   protected readonly unused: Set<string> = new Set<string>();
 
   constructor(our: PeerId, all: All) {
     this.our = our;
     this.roster = all;
+    this.v1 = new V1Roster(all.creator);
   }
 
   abstract idOf(signed: Uint8Array): string;
@@ -121,7 +125,16 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
   }
 
   nameOf(person: PeerId): string {
-    return this.roster.nameOf(person);
+    // The translation of v1 takes names from grants, and the creator's grant is no statement.
+    return (this.roster.hasName(person) ? this.roster : this.v1).nameOf(person);
+  }
+
+  wasInV1(device: PeerId): boolean {
+    return this.v1.statements.length > 0 && this.v1.members.has(device);
+  }
+
+  get hasLostDeviceSinceV1(): boolean {
+    return [...this.members.values()].some(({ device, isIn }) => !isIn && this.v1.members.get(device)?.isIn !== false);
   }
 
   mayAdd(isOwn?: boolean): boolean {

@@ -140,6 +140,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /** The name in the person's newest profile, or else in the `add` of their first device. */
+  hasName(person: PeerId): boolean {
+    return this.#indexed.names.has(person);
+  }
+
   nameOf(person: PeerId): string {
     return this.#indexed.names.get(person) ?? person.slice(0, 8);
   }

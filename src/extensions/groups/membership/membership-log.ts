@@ -103,8 +103,10 @@ export interface MembershipLog {
   readonly isUpgraded?: boolean;
   /** Whether a member has signed no profile under this version, so that it may still be in an earlier topic. */
   isBehind?(device: PeerId): boolean;
-  /** v2 only: whether the device joined under v1, where a member need not sign a profile. */
-  wasInV1?(device: PeerId): boolean;
+  /** Whether the device joined under v1, where a member need not sign a profile. */
+  wasInV1(device: PeerId): boolean;
+  /** Whether a device is out that the statements of v1 do not put out. */
+  readonly hasLostDeviceSinceV1: boolean;
   readonly members: ReadonlyMap<PeerId, Member>;
   /** The hashes of the current epoch secrets, sorted so that all members derive the same key. */
   readonly secrets: readonly string[];

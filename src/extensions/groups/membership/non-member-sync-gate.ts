@@ -14,8 +14,10 @@ import { idsOf } from '../sync/built-in-replicas.ts';
 import { SHARED } from '../sync/replica-names.ts';
 import { partsOf, type SyncMessage } from '../sync/anti-entropy.ts';
 
-/** The replica that holds the membership log. It is the only one that non-members can exchange. */
+/** The replica that holds the membership log. It is the only one that non-members get. */
 export const MEMBERSHIP_REPLICA = 'roll';
+/** The replicas that a non-member may give. `more` has the grant of a device that was admitted under protocol v1. */
+const STATEMENTS: readonly string[] = [MEMBERSHIP_REPLICA, 'more'];
 /** The ticks in which a device that has left may still deliver its last messages (our choice: 5 to 10 s). */
 const LEAVE_GRACE_TICKS = 2;
 /**
@@ -89,7 +91,7 @@ export class NonMemberSyncGate {
    * leaver's last messages must be requested at once, since it disconnects when its goodbye is confirmed
    */
   mayGive(peer: PeerId, name: string, inside: readonly PeerId[] = []): boolean {
-    if (name === MEMBERSHIP_REPLICA) return true;
+    if (STATEMENTS.includes(name)) return true;
     // Documents are unsigned, so a device that is out itself would carry a removed one's changes into its next invite.
     if (!this.#members.isOutside(peer)) return !(name.startsWith(SHARED) && this.#members.isRemoved(peer));
     const isLate = name === 'log' && (this.#lateRequests.get(peer) ?? Infinity) < MAX_LATE_REQUESTS;
@@ -151,7 +153,8 @@ export class NonMemberSyncGate {
     const { [MEMBERSHIP_REPLICA]: summary } = message.summaries;
     const known = new Set(idsOf(summary));
     if (known.has([...this.#members.proofFor(from).keys()].at(-1) ?? '')) this.#unaware.delete(from);
-    return summary === undefined ? undefined : { type: 'have', summaries: { [MEMBERSHIP_REPLICA]: summary } };
+    const offered = Object.entries(message.summaries).filter(([name]) => STATEMENTS.includes(name));
+    return offered.length === 0 ? undefined : { type: 'have', summaries: Object.fromEntries(offered) };
   }
 
   /** Drains the queued messages of neighbours who have become members. */

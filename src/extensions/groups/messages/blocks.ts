@@ -150,7 +150,7 @@ export function messageKey(author: PeerId, number: number | ''): string {
 }
 
 /** The database key of a block. Its value is a list of messages. */
-function blockKey(author: PeerId, index: number): string {
+export function blockKey(author: PeerId, index: number): string {
   return `block/${author}/${index}`;
 }
 

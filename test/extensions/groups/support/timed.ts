@@ -67,14 +67,15 @@ export class Device {
   readonly identity = createIdentity();
   readonly id = this.identity.id;
   store = new MemoryLevel();
+  /** The release of the next start. */
+  startNode: typeof startNode;
   #isRunning = false;
   readonly #world: Timed;
   readonly #name: string;
   readonly #host: string;
-  readonly #start: typeof startNode;
 
   constructor(world: Timed, name: string, start: typeof startNode) {
-    [this.#world, this.#name, this.#start, this.#host] = [world, name, start, `host-${world.devices.length}`];
+    [this.#world, this.#name, this.startNode, this.#host] = [world, name, start, `host-${world.devices.length}`];
   }
 
   async start({ groupProtocol, ...options }: DeviceOptions = {}, opens = true): Promise<this> {
@@ -86,9 +87,9 @@ export class Device {
     const all = { ...given, ...where, ...options };
     // 0.12 has an option for the version.
     const starting =
-      this.#start === startNode
+      this.startNode === startNode
         ? startNode(all).then((node) => foundingUnder(groupProtocol, node))
-        : this.#start({ ...all, ...(groupProtocol && { groupProtocol }) });
+        : this.startNode({ ...all, ...(groupProtocol && { groupProtocol }) });
     // Opening a backup takes real time, and needs no other node.
     this.node = await (options.link === undefined ? starting : time.until(starting));
     this.#isRunning = true;

@@ -22,10 +22,11 @@ export class FilesOfLeaver {
   #sent: readonly SentFile[] = [];
   #uploads: Subscription | undefined;
 
-  constructor(shell: GroupShell, context: FilesContext, clock: Clock) {
+  /** @param topic that of the group at the leave */
+  constructor(shell: GroupShell, context: FilesContext, clock: Clock, topic: string = shell.name) {
     this.#shell = shell;
     this.#confirmations = new FileConfirmations(() => shell, context, clock);
-    this.#files = leaversFolder(shell.name, context, clock, {
+    this.#files = leaversFolder(topic, context, clock, {
       mayAsk: (device) => shell.members.isIn(device),
       asked: (from, request) => this.#confirmations.asked(from, request),
     });

@@ -10,7 +10,7 @@ import { memberHash, tokenHash } from '../../../../pals/invite-table.ts';
 import { parseInvite, type Invite } from '../../../../pals/invite-link.ts';
 import { refusalError } from '../../../../pals/invites.ts';
 import type { Identity } from '../../../../transport/identity.ts';
-import { idOfGroup, isBelow, NEWEST_PROTOCOL } from '../../keys/group-credentials.ts';
+import { idOfGroup, isBelow, PROTOCOL_V2, NEWEST_PROTOCOL } from '../../keys/group-credentials.ts';
 import {
   LINK_PATH,
   type PeerContact,
@@ -119,7 +119,8 @@ export class LinkRedeemer implements JoinRoute {
       answer = await this.#ask(member, { key: grant.key, ...fields, signatures });
     }
     const { welcome, isUser, reign } = answer;
-    const isOurs = isWelcome(welcome) && welcome.purpose === undefined && !isBelow(welcome, this.#part.rules);
+    const isOurs =
+      isWelcome(welcome) && welcome.purpose === undefined && !isBelow(welcome, Math.max(this.#part.rules, PROTOCOL_V2));
     if (!isOurs || idOfGroup(welcome) !== this.groupId) throw refusalError('failed');
     return { welcome: { ...welcome, person: this.#port.node.our }, isUser: isUser === true, member, reign };
   }

@@ -18,7 +18,7 @@ import { storeOutside } from './earlier-stores/keepers-that-joined.ts';
 import { HeldStores } from './earlier-stores/held-stores.ts';
 import { RetiredStores } from './earlier-stores/retired-stores.ts';
 import { SponsorStores } from './earlier-stores/sponsor-stores.ts';
-import { storesBeforeUpgrade } from './earlier-stores/stores-before-upgrade.ts';
+import { storeOfV1, storesBeforeUpgrade } from './earlier-stores/stores-before-upgrade.ts';
 
 /** The keeper client's access to the state of `KeeperSelection`. */
 export interface SelectionPort {
@@ -110,6 +110,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
       isGroupMember(keeper) ? port.ring.storeAtMember(keeper) : storeOutside(port, retired, keeper),
     storesBeforeUpgrade: (keeper) =>
       isGroupMember(keeper) && port.shared.size === 0 ? [] : storesBeforeUpgrade(port, keeper, isGroupMember(keeper)),
+    storeOfV1: (keeper) => (isGroupMember(keeper) ? undefined : storeOfV1(port, keeper)),
     merged: () => port.merged(),
     isWithheld: (name) => port.isEmbargoed?.() === true && !FIRST.includes(name),
     isOpening,

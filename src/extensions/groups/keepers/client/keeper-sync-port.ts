@@ -4,6 +4,7 @@ import type { Put } from '../../../keepers/wire.ts';
 import type { ChainCursor, KeeperStoreKeys, Upload } from './remote-store-state.ts';
 import type { HeldStores } from './earlier-stores/held-stores.ts';
 import type { RetiredStores } from './earlier-stores/retired-stores.ts';
+import type { StoreOfV1 } from './earlier-stores/stores-before-upgrade.ts';
 
 export interface KeeperSyncPort {
   readonly our: PeerId;
@@ -42,6 +43,7 @@ export interface KeeperSyncPort {
   wants(keeper: PeerId, name: string, isMemberHosted: boolean): boolean;
   /** The keys of the current store at a keeper. `undefined` while this device lacks an epoch secret. */
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
+  storeOfV1?(keeper: PeerId): StoreOfV1 | undefined;
   /** The stores of earlier protocol versions. They supply only shared data, so a member has none while none is open. */
   storesBeforeUpgrade?(keeper: PeerId): readonly KeeperStoreKeys[];
   /** Hashes an item in the same way as the keeper. */

@@ -355,7 +355,8 @@ export class KeeperSync {
     const isTooMuch = job.bytes > MAX_READ_BYTES;
     chain.isBroken ||= !isNext || isTooMuch;
     if (item === undefined || isTooMuch) return;
-    for (const one of store.pins ? verifiedItems(store, chain, item, this.#port.hashOf(bytes)) : [item]) {
+    const isPinned = store.pins !== undefined && chain.name.startsWith(SHARED);
+    for (const one of isPinned ? verifiedItems(store, chain, item, this.#port.hashOf(bytes)) : [item]) {
       const delta = deltaEndingWith(chain, one);
       if (delta !== undefined) this.#merge(chain, delta);
     }

@@ -14,7 +14,6 @@ import { decodeV1Statement } from '../v1/statement-decoder.ts';
 import { translated } from './translation-to-v3.ts';
 
 export class UpgradedMembershipLog extends V3MembershipLog {
-  #v1: V1Roster = new V1Roster(this.roster.creator);
   /** The original v2 statements whose translations into v3 are in the membership log, by id. */
   #v2: ReadonlyMap<string, SignedStatement> = new Map();
   /** The ids of all statements that were translated from v1 or v2, to tell them from those signed under v3. */
@@ -25,17 +24,11 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   override has(id: string): boolean {
-    return super.has(id) || this.#v2.has(id) || this.#v1.has(id);
+    return super.has(id) || this.#v2.has(id) || this.v1.has(id);
   }
 
   override hasProfile(device: PeerId): boolean {
-    return super.hasProfile(device) || this.#v1.lastOf(device, 'profile') !== undefined;
-  }
-
-  /** No translated statement has the creator's name. */
-  override nameOf(person: PeerId): string {
-    const name = super.nameOf(person);
-    return name === person.slice(0, 8) ? this.#v1.nameOf(person) : name;
+    return super.hasProfile(device) || this.v1.lastOf(device, 'profile') !== undefined;
   }
 
   override isSpare(device: PeerId): boolean {
@@ -48,7 +41,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   override signed(isExtended: boolean): ReadonlyMap<string, Uint8Array> {
-    const all = isExtended ? this.#v1.statements : [...this.#v2.values(), ...this.#native];
+    const all = isExtended ? this.v1.statements : [...this.#v2.values(), ...this.#native];
     return new Map(all.map(({ id, signed }) => [id, signed]));
   }
 
@@ -81,7 +74,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
    */
   #evaluate(v2: readonly SignedStatement[], v3: readonly SignedStatement[]): boolean {
     const given = new Map([...this.#v2, ...v2.map((one) => [one.id, one] as const)]);
-    const translations = translated(this.#v1, given.values());
+    const translations = translated(this.v1, given.values());
     const isChanged = this.roster.merge([...translations, ...v3], this.#native);
     this.#translated = new Set(translations.map(({ id }) => id));
     const stored = new Set(translations.flatMap(({ id, signed }) => (this.roster.has(id) ? [signed] : [])));
@@ -95,9 +88,9 @@ export class UpgradedMembershipLog extends V3MembershipLog {
    * @returns whether anything changed
    */
   #mergeV1(given: readonly SignedV1Statement[]): boolean {
-    const before = this.#v1.statements;
+    const before = this.v1.statements;
     const lasting = before.filter((one) => !this.#isOverruled(one));
-    const news = given.filter((one) => !this.#v1.has(one.id) && !this.#isOverruled(one) && !this.#isRewrite(one));
+    const news = given.filter((one) => !this.v1.has(one.id) && !this.#isOverruled(one) && !this.#isRewrite(one));
     if (lasting.length === before.length && news.length === 0) return false;
     const { creator, result } = this.roster;
     const rosterOf = (statements: readonly SignedV1Statement[]): V1Roster => {
@@ -108,7 +101,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     const all = rosterOf([...lasting, ...news]);
     // In v1 newer grants can displace older ones, so the new statements are refused if a pinned one would go.
     const roster = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rosterOf(lasting);
-    this.#v1 = roster;
+    this.v1 = roster;
     return roster.statements.length !== before.length || before.some(({ id }) => !roster.has(id));
   }
 
@@ -119,9 +112,9 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     if (pinned.has(id)) return false;
     // A statement of v1 names no grant, so it may stand under any of its author's.
     const cuts = grants
-      .filter(({ device, add }) => device === by && this.#v1.evaluatedGrants.some((grant) => grant.add === add))
+      .filter(({ device, add }) => device === by && this.v1.evaluatedGrants.some((grant) => grant.add === add))
       .map(({ ends }) => ends.filter((end) => !end.statement.keeps.some((kept) => kept.startsWith(id))));
-    const isLater = ({ signed }: SignedStatement): boolean => !this.#v1.has(shortHash(signed));
+    const isLater = ({ signed }: SignedStatement): boolean => !this.v1.has(shortHash(signed));
     if (cuts.every(({ length }) => length > 0) && cuts.flat().some(isLater)) return true;
     if (statement.type === 'add') return false;
     const targets = statement.adds.flatMap((grant) => tree.grants.get(grant) ?? []);
@@ -131,7 +124,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
         !tree.grantsOf(by).some(({ person }) => permissions.mayEnd(person, grant)),
     );
     const cut = targets.flatMap(({ statements }) => statements.filter((one) => !statement.keeps.includes(one.id)));
-    return isProtected || cut.some((one) => pinned.has(one.id) && this.#v1.has(one.id));
+    return isProtected || cut.some((one) => pinned.has(one.id) && this.v1.has(one.id));
   }
 
   /**
@@ -140,7 +133,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
    */
   #isRewrite({ by, statement }: SignedV1Statement): boolean {
     const isBound = !this.isIn(by) || this.roles.roleOf(by) === 'reader';
-    return statement.type === 'profile' && isBound && this.#v1.lastOf(by, 'profile') !== undefined;
+    return statement.type === 'profile' && isBound && this.v1.lastOf(by, 'profile') !== undefined;
   }
 }
 

@@ -115,6 +115,10 @@ export class V1Roster {
     return this.#grants;
   }
 
+  get members(): ReadonlyMap<PeerId, Member> {
+    return this.#members;
+  }
+
   /** The person's name: the full form if it matches the plain one, and otherwise the plain form. */
   nameOf(person: PeerId): string {
     const plain = this.plainNameOf(person);

@@ -11,12 +11,8 @@ import { decodeV2Statement } from './statement-wire.ts';
 import type { SignedStatement, Statement } from '../statement-types.ts';
 
 export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements MembershipLog {
-  /** The v1 statements. Empty unless the group was upgraded from v1. */
-  #v1: V1Roster;
-
   constructor(our: PeerId, creator: PeerId) {
     super(our, new V2Roster(creator));
-    this.#v1 = new V1Roster(creator);
   }
 
   idOf(signed: Uint8Array): string {
@@ -32,30 +28,20 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   }
 
   hasProfile(device: PeerId): boolean {
-    return this.#v1.lastOf(device, 'profile') !== undefined || this.roster.profileBy(device) !== undefined;
-  }
-
-  wasInV1(device: PeerId): boolean {
-    return this.#v1.evaluatedGrants.some((grant) => grant.device === device);
-  }
-
-  /** No translated statement has the creator's name. */
-  override nameOf(person: PeerId): string {
-    const name = super.nameOf(person);
-    return name === person.slice(0, 8) ? this.#v1.nameOf(person) : name;
+    return this.v1.lastOf(device, 'profile') !== undefined || this.roster.profileBy(device) !== undefined;
   }
 
   isSpare(device: PeerId): boolean {
     // A device that has yet to update has only a v1 profile.
-    return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
+    return this.v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
   }
 
   signed(isExtended: boolean): ReadonlyMap<string, Uint8Array> {
-    return new Map((isExtended ? this.#v1.statements : this.roster.own).map(({ id, signed }) => [id, signed]));
+    return new Map((isExtended ? this.v1.statements : this.roster.own).map(({ id, signed }) => [id, signed]));
   }
 
   has(id: string): boolean {
-    return this.roster.has(id) || this.#v1.has(id);
+    return this.roster.has(id) || this.v1.has(id);
   }
 
   merge(signed: readonly Uint8Array[]): boolean {
@@ -68,7 +54,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     const isNews = this.roster.merge(statements);
     const isEarlierNews = this.#mergeV1(earlier.flatMap((one) => decodeV1Statement(one) ?? []));
     // The v1 statements may have brought the grants under which the others were signed.
-    if (isEarlierNews) this.roster.merge(statements, translateV1(this.#v1));
+    if (isEarlierNews) this.roster.merge(statements, translateV1(this.v1));
     const isChanged = isNews || isEarlierNews;
     if (isChanged) this.unused.clear();
     return isChanged;
@@ -76,18 +62,18 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
 
   /** Merges v1 statements, except those that a v2 removal does not keep: a removed device can still sign under v1. */
   #mergeV1(statements: readonly SignedV1Statement[]): boolean {
-    const before = this.#v1.statements;
+    const before = this.v1.statements;
     const lasting = before.filter((one) => !this.roster.isTooLate(one));
     if (lasting.length < before.length) {
-      this.#v1 = new V1Roster(this.roster.creator);
-      this.#v1.learn(lasting);
+      this.v1 = new V1Roster(this.roster.creator);
+      this.v1.learn(lasting);
     }
     const news = statements.filter((one) => !this.roster.isTooLate(one));
-    return (news.length > 0 && this.#v1.learn(news)) || lasting.length < before.length;
+    return (news.length > 0 && this.v1.learn(news)) || lasting.length < before.length;
   }
 
   #removal(device: PeerId, upTo: number, unseen: readonly string[] = []): Statement {
-    const earlier = this.#v1.statements.filter(({ by }) => by === device).map(({ id }) => id);
+    const earlier = this.v1.statements.filter(({ by }) => by === device).map(({ id }) => id);
     return this.roster.removal(this.our, device, upTo, [...unseen, ...earlier]);
   }
 

@@ -65,20 +65,25 @@ export function archivesAt(
 ): ReadonlyMap<string, RemoteStore> {
   const archives = new Map<string, RemoteStore>();
   for (const keeper of new Set([...keepers, ...joinedKeepers(port, keepers)])) {
-    const add = (sealed: KeeperStoreKeys, pins?: Map<string, string>): void => {
+    const add = (sealed: KeeperStoreKeys, pins?: Map<string, string>, isOfV1 = false): void => {
       const store = remoteStoreOf(keeper, sealed, !pins && port.isGroupMember(keeper));
-      if (!archives.has(sealed.id)) archives.set(sealed.id, { ...store, isArchive: true, pins });
+      if (!archives.has(sealed.id)) archives.set(sealed.id, { ...store, isArchive: true, isOfV1, pins });
     };
+    const pinned = port.retired?.pinnedAt(keeper) ?? [];
+    const v1 = port.storeOfV1?.(keeper);
+    if (v1 !== undefined)
+      add(v1.sealed, v1.isTrusted ? undefined : new Map(pinned.find(([{ id }]) => id === v1.sealed.id)?.[1]), true);
     if (keepers.includes(keeper)) for (const sealed of port.storesBeforeUpgrade?.(keeper) ?? []) add(sealed);
-    for (const [sealed, pins] of port.retired?.pinnedAt(keeper) ?? [])
+    for (const [sealed, pins] of pinned)
       if (names.some((name) => name.startsWith(SHARED) && pins.has(sealed.chain(name).id))) add(sealed, pins);
   }
   return archives;
 }
 
-/** Archives and stores of earlier protocol versions supply only shared data, and with `pins` only pinned chains. */
+/** Archives and stores of protocol v2 supply only shared data, and with `pins` only pinned chains. */
 export function mayHold(port: KeeperSyncPort, store: RemoteStore, name: string): boolean {
-  const { isOld, isArchive, isBeforeUpgrade, pins, sealed } = store;
+  const { isOld, isArchive, isBeforeUpgrade, isOfV1, pins, sealed } = store;
+  if (isOfV1 === true && !name.startsWith(SHARED)) return true;
   // The opener of a personal link has no pins, and a removed member can begin an expired store again.
   if (isOld && name.startsWith(SHARED) && (store.isUntrusted || port.isOpening?.())) return false;
   return !(isArchive ?? isBeforeUpgrade) || (name.startsWith(SHARED) && (pins?.has(sealed.chain(name).id) ?? true));
@@ -104,7 +109,9 @@ export function verifiedItems(store: RemoteStore, chain: RemoteChain, item: Chai
 export function unpinFinished({ retired }: KeeperSyncPort, store: RemoteStore): readonly string[] {
   const { pins, chains, states } = store;
   if (!pins || !states) return [];
-  const finished = [...chains.values()].filter((chain) => isFinished(store, chain) && chain.againMs === Infinity);
+  const finished = [...chains.values()].filter(
+    (chain) => pins.has(chain.sealed.id) && isFinished(store, chain) && chain.againMs === Infinity,
+  );
   if (finished.length === 0) return [];
   for (const { name, sealed } of finished) {
     pins.delete(sealed.id);

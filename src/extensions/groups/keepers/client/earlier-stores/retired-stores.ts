@@ -21,6 +21,8 @@ type Retired = readonly [
   isUntrusted?: true,
 ];
 
+type Origin = Pick<RemoteStore, 'isBeforeUpgrade' | 'isOfV1' | 'isUntrusted'>;
+
 export interface RetiredStoresPort {
   /** The group's current protocol version. */
   readonly version: number;
@@ -52,9 +54,11 @@ export class RetiredStores {
   }
 
   /** The earlier stores at `keeper` that this device has not finished reading, oldest first. */
-  at(keeper: PeerId): readonly (readonly [KeeperStoreKeys, Pick<RemoteStore, 'isBeforeUpgrade' | 'isUntrusted'>])[] {
+  at(keeper: PeerId): readonly (readonly [KeeperStoreKeys, Origin])[] {
     return this.#all.flatMap(([at, , key, pins, version = Infinity, isUntrusted = false]) =>
-      at === keeper && !pins ? [[storeWith(key), { isBeforeUpgrade: version < this.#port.version, isUntrusted }]] : [],
+      at === keeper && !pins
+        ? [[storeWith(key), { isBeforeUpgrade: version < this.#port.version, isOfV1: version === 1, isUntrusted }]]
+        : [],
     );
   }
 

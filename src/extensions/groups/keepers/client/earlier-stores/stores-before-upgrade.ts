@@ -5,6 +5,7 @@
  * which may take any length of time, an earlier store may hold the only reachable copy.
  */
 import type { PeerId } from '../../../../../base/ids.ts';
+import { V1_SECRETS } from '../../../core/group-storage.ts';
 import { versionOf } from '../../../keys/group-credentials.ts';
 import { Keyring, LINK_BYTES } from '../../../keys/keyring.ts';
 import type { GroupKeepersPort } from '../keeper-ports.ts';
@@ -34,4 +35,22 @@ export function storesBeforeUpgrade(
     }
   }
   return stores;
+}
+
+/** The store that the group had at a keeper outside it when this device moved from protocol v1. */
+export interface StoreOfV1 {
+  readonly sealed: KeeperStoreKeys;
+  /** False once a device is out that was not out under v1. It could forge documents there, so only pins count. */
+  readonly isTrusted: boolean;
+}
+
+/**
+ * No core runs in the v1 topic, so the group also reads this store's statements and messages, which are signed. A
+ * rotation does not drop the store: one is usually due at the move, and can come before the keeper has answered.
+ */
+export function storeOfV1({ credentials, saved, members }: GroupKeepersPort, keeper: PeerId): StoreOfV1 | undefined {
+  const secrets = saved.get(V1_SECRETS) as readonly Uint8Array[] | undefined;
+  if (secrets === undefined) return undefined;
+  const sealed = new Keyring(credentials.secret, 1).storeUnder(secrets, keeper);
+  return { sealed, isTrusted: !members.hasLostDeviceSinceV1 };
 }
