@@ -16,7 +16,7 @@ test('a node of the future may say more than we know in every layer, and we unde
   const app = await inApp(today, ann);
   await inTopic(ann);
   const more = Buffer.of(99, 1, 2);
-  const peer = await Peer.dial(ann.addresses[0] ?? '', { version: { speaks: [1, 2, 99], more } });
+  const peer = await Peer.dial(ann.addresses[0] ?? '', { version: { speaks: [2, 3, 99], more } });
   await ann.pals.meet(peer.keys.id.toString('hex') as PeerId);
   expect(ann.links()).toMatchObject([{ version: 99 }]);
 

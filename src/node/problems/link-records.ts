@@ -4,6 +4,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
 import type { NodeEvent } from '../../network/peers/node-events.ts';
+import { TOO_OLD, tooOldError } from '../../transport/channel/failure-reasons.ts';
 
 /** The most friends whose failed dial is retained (our choice: more than have a backlog). */
 const MAX_FAILURES = 1_000;
@@ -33,6 +34,9 @@ export class LinkRecords {
   note(event: NodeEvent): void {
     if (event.type === 'bootstrapped' && this.#keepers.has(event.address)) this.#keepers.set(event.address, event.peer);
     if (event.type === 'link-down') this.#lastEnd = event;
+    // The peer may have dialled, and have no address that this node could try.
+    if (event.type === 'link-down' && event.reason === TOO_OLD)
+      this.#failed(event.peer, { address: '', error: tooOldError() });
     if (event.type === 'link-up') this.#failures.delete(event.peer);
     if (event.type === 'dial-failed' && event.peer !== undefined) this.#failed(event.peer, event);
   }

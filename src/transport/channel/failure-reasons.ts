@@ -17,6 +17,12 @@ export interface ChannelFault {
   readonly clocks?: { readonly oursMs: number; readonly theirsMs: number };
 }
 
+/** The goaway reason for a peer whose release is refused. That peer shows the text as it is. */
+export const TOO_OLD = 'update hearsay to 0.12 or later';
+
+/** The remedy for `wrong-version`, where a node may not know which of the two is older. */
+export const UPDATE_THE_OLDER = 'Update hearsay at the older of the two: releases before 0.12 are refused';
+
 /** Error messages by reason. A Map, because a peer may choose the reason, such as `__proto__`. */
 const MESSAGES: ReadonlyMap<string, (address: string) => string> = new Map([
   ['bad-certificate', (address) => `The peer at ${address} could not prove its identity.`],
@@ -33,10 +39,7 @@ const MESSAGES: ReadonlyMap<string, (address: string) => string> = new Map([
     (address) => `The node at ${address} belongs to another network. Set the same \`network\` on both sides.`,
   ],
   ['wrong-peer', (address) => `The peer at ${address} is not the expected one. Check the peer id behind \`#\`.`],
-  [
-    'wrong-version',
-    (address) => `The node at ${address} speaks another version of the protocol. Update the older of the two.`,
-  ],
+  ['wrong-version', (address) => `The node at ${address} speaks another version of the protocol. ${UPDATE_THE_OLDER}.`],
 ]);
 
 /** `HEARSAY_CLOCK_SKEW`, `HEARSAY_REFUSED`, or `HEARSAY_HANDSHAKE_FAILED` with the reason as its value. */
@@ -59,6 +62,12 @@ export function handshakeError(
     });
   const message = MESSAGES.get(reason)?.(address) ?? `The handshake with ${address} failed: ${reason}.`;
   return new HearsayError('HEARSAY_HANDSHAKE_FAILED', { field, message, value: reason, cause });
+}
+
+/** The error for a peer that is known to run a refused release. */
+export function tooOldError(): HearsayError {
+  const message = `The other node runs hearsay 0.11 or earlier, which this release refuses. Ask its user to ${TOO_OLD}.`;
+  return new HearsayError('HEARSAY_HANDSHAKE_FAILED', { field: 'peer', message, value: 'wrong-version' });
 }
 
 /** Whether the error means that a dial failed because the server at that address does not speak hearsay's protocol. */

@@ -7,8 +7,8 @@
  *     3. dialler → responder: Noise message 3, with a certificate
  *
  * In its certificate, a node signs its Noise static key with its Ed25519 identity, which binds that key to its peer id.
- * The hello lists the dialler's link protocol versions. The responder appends its own version to its certificate.
- * Any other bytes after a certificate are reserved for future versions.
+ * The hello lists the dialler's link protocol versions. The responder appends to its certificate its own newest
+ * version, or the dialler's if that is lower. Any other bytes after a certificate are reserved.
  *
  * The pattern is Noise XX, or XXpsk3 in a network with a password. Afterwards both sides have proved who they are, but
  * the dialler does not know yet whether the responder accepts the connection: the first encrypted frame tells it. This
@@ -133,7 +133,7 @@ export class AnsweringSide implements HandshakeSide {
     );
     if (this.#handshakes.some((one) => one.readMessage(hello.noise) === undefined)) return failed('not-hearsay');
     this.#version = hello.offered.at(-1)!;
-    const payload = concat([certificate, Uint8Array.of(VERSION)]);
+    const payload = concat([certificate, Uint8Array.of(Math.min(VERSION, this.#version))]);
     return { type: 'reply', message: this.#handshakes.map((one) => one.writeMessage(payload))[0]! };
   }
 

@@ -16,7 +16,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import type { ChannelFault } from './failure-reasons.ts';
 import { TAG_BYTES } from './noise-state.ts';
 
-/** The link protocol versions that this node speaks, ascending. Version 3 only tells it from release 0.12. */
+/** The link protocol versions that this node speaks, ascending. Version 2 is for peers on 0.12. */
 export const VERSIONS: Uint8Array = Uint8Array.of(2, 3);
 
 /** The newest link protocol version that this node speaks. */

@@ -40,7 +40,7 @@ export interface Version {
   readonly more: Buffer;
 }
 
-const FIRST: Version = { speaks: [1], more: Buffer.alloc(0) };
+const CURRENT: Version = { speaks: [3], more: Buffer.alloc(0) };
 const CERTIFICATE_BYTES = 144;
 
 export function newKeys(curve: Curve): Keys {
@@ -122,7 +122,7 @@ export class Handshake {
   #chain: Buffer;
   #cipher: Cipher | undefined;
 
-  constructor(identity: Keys, network: Network, version: Version = FIRST) {
+  constructor(identity: Keys, network: Network, version: Version = CURRENT) {
     this.#identity = identity;
     this.#network = network;
     this.#version = version;
