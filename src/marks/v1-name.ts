@@ -1,7 +1,6 @@
 /**
- * Reduces display names to characters that nodes of group protocol v1 accept. Those nodes reject every character that
- * their JavaScript engine does not know, and also zero-width joiners, which occur in many names. The result is the same
- * on every engine.
+ * Reduces display names to the characters of a `profile` under group protocol v1, which has no recent characters and no
+ * zero-width joiners. A signed full name counts only if it reduces to that one. The result is the same on every engine.
  */
 import { partitionPoint } from '../base/util/partition-point.ts';
 
@@ -34,7 +33,7 @@ const EMOJI_MODIFIER = /[\ufe0e\ufe0f\u20e3\u{1f3fb}-\u{1f3ff}]/u;
 let known: readonly number[] | undefined;
 
 /**
- * Strips from a display name the characters that v1 nodes reject. A name that they accept is returned unchanged.
+ * Strips from a display name the characters that v1 lacks. A name without any is returned unchanged.
  * @param fallback the result if no character is left
  */
 export function v1NameOf(name: string, fallback: string): string {

@@ -33,7 +33,7 @@ export function differencesIn(
   const firstOf = (device: PeerId): number => open.findIndex((grant) => grant.device === device);
   // Under v2 a device signs only under its first grant, so a claim of an earlier device would give it nothing.
   const isMutual = roles !== undefined;
-  const held = open.filter((one) => one.device === our && !isUnanswered(one) && group.isUndone?.(one.id) !== true);
+  const held = open.filter((one) => one.device === our && !isUnanswered(one) && !group.isUndone(one.id));
   const ours = new Map((isMutual ? held.toReversed() : [open[firstOf(our)]!]).map((one) => [claimantOf(one), one.id]));
   const claimsOf = (device: PeerId): DeviceDifferences['apart'] =>
     group.mayRead(device) && (isMutual || firstOf(device) > firstOf(our))

@@ -115,7 +115,7 @@ export async function removeSuccessorsOfExpelled(group: DeviceGroup): Promise<vo
   await group.barrier.unheard(() => [], false);
   const expelled = (): readonly (readonly PeerId[])[] => {
     const { members, map, membership } = group.shell.core;
-    const expulsions = (members.expulsions ?? []).filter(
+    const expulsions = members.expulsions.filter(
       ({ device, by }) => members.isIn(by) && !map.replica.writersOf(lostKey(device)).includes(by),
     );
     return Object.entries(successorsIn(group))

@@ -198,7 +198,7 @@ export class Revocation {
     const { handle, logs } = this.#port;
     if (handle.shell.members.isIn(maker)) return false;
     const grants = Object.values(this.#entries.get(id)?.grants ?? {});
-    return [handle.shell.members, ...logs()].some((log) => log.hasSignedEndOf?.(maker, grants) === true);
+    return [handle.shell.members, ...logs()].some((log) => log.hasSignedEndOf(maker, grants));
   }
 
   /** The revocations that this device has yet to apply to some groups, by the backup's id. */

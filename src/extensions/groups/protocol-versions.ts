@@ -29,8 +29,6 @@ export interface GroupProtocol {
   readonly invitePurpose: 'group' | 'group-v3';
   /** True if an `upgrade` statement upgrades a group of this version to the newest one. */
   readonly isUpgradable: boolean;
-  /** The version to which a group upgrades next. The newest version names itself. */
-  readonly successor: number;
 }
 
 const V2: GroupProtocol = {
@@ -39,7 +37,6 @@ const V2: GroupProtocol = {
   messages: COUNTED_MESSAGES,
   invitePurpose: 'group',
   isUpgradable: true,
-  successor: 3,
 };
 
 const V3: GroupProtocol = {

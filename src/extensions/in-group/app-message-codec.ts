@@ -3,8 +3,8 @@
  * `[mark, count, data]`, where `count` is a Lamport timestamp if the message is a method call of a replicated object,
  * and otherwise 0.
  *
- * Release 0.2 would show an ordinary entry as a chat message. So the entry is encoded as an edit of a message that
- * never exists, which that release stores and forwards but does not show. The id of the nonexistent message is
+ * An ordinary entry would be a chat message. So the entry is encoded as an edit of a message that never exists, which
+ * members store and forward but do not show. The id of the nonexistent message is
  * `~<session>/<number>/<app>`: a random id that is new at each start of the app, the message's sequence number since
  * that start, and the app's name.
  */

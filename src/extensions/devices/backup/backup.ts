@@ -105,7 +105,7 @@ export async function makeBackup(
   const key = identityFromSeed(spare);
   const { dir, identity } = device;
   const groups = await readGroups(device.store);
-  const { saved, said } = withDevice(groups, identity, key, SPARE_KEY_NAME, device);
+  const { saved, said } = withDevice(groups, identity, key, SPARE_KEY_NAME);
   const { files = [], leftOut = [] } =
     dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
   const pals = await readFriends(device.store);
@@ -187,7 +187,7 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
   const { name } = content;
   const spare = identityFromSeed(content.spare);
   const moved = await movedInBackup(content.saved);
-  const { saved } = withDevice(moved, spare, identity, given ?? name ?? SPARE_KEY_NAME, device);
+  const { saved } = withDevice(moved, spare, identity, given ?? name ?? SPARE_KEY_NAME);
   // Files go ahead of the commit: after a crash or a full disk, the next start repeats the whole restore.
   if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);
   const apps = await Promise.all((content.apps ?? []).map((app) => changesOf(store, app)));
@@ -229,7 +229,6 @@ function withDevice(
   by: Identity,
   device: Identity,
   called: string,
-  { nowMs }: NodeOnDisk,
 ): { readonly saved: BackupContent['saved']; readonly said: BackupGrants } {
   const all: Record<string, EncodedValues> = { ...saved };
   const said: Record<string, string> = {};
@@ -238,7 +237,7 @@ function withDevice(
     for (const [key, group] of groupsIn(list)) {
       const values = { ...saved[topicOf(group)] };
       const before = (dataIn(values[MEMBERSHIP_LOG_KEY]) ?? []) as readonly Uint8Array[];
-      const statements = admitOffline(before, group, by, device, called, nowMs);
+      const statements = admitOffline(before, group, by, device, called);
       const inside = membersOf(group, by.id, before);
       const { members } = inside;
       const next: SavedGroup = {

@@ -62,8 +62,8 @@ export interface HandlePort {
   isAwaited(name: string): boolean;
   /** Saves the record of this device's membership, after it has signed its goodbye. */
   remembers(name: string, past: PastMembership): Promise<void>;
-  /** Upgrades the group to this protocol version, in the same handle, unless it has reached that version. */
-  moves(version: number): Promise<void>;
+  /** Upgrades the group to the newest protocol version, in the same handle, unless it has that version. */
+  upgrades(): Promise<void>;
   /** Reports that the group was left for good. @param isHeard `false` if the goodbye has yet to reach anybody */
   left(name: string, isHeard: boolean): Promise<void>;
 }

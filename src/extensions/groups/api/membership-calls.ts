@@ -130,7 +130,7 @@ export class MembershipCalls {
     if (!group.protocol.isUpgradable) return;
     await group.admitted();
     await group.command((core) => core.announceUpgrade());
-    await group.port.moves(group.protocol.successor);
+    await group.port.upgrades();
     if (group.protocol.isUpgradable) throw closedError(group.name);
   }
 }

@@ -27,7 +27,7 @@ export function moversOf({ shell, people }: Known): readonly Mover[] {
   );
 }
 
-/** Whether a notice in `old` is about `next`. One of 0.6 counts for each group that its person has founded. */
+/** Whether a notice in `old` is about `next`. One that 0.6 signed counts for each group that its person has founded. */
 export function isSuccessor(next: Pick<Known, 'shell'>, { shell }: Pick<Known, 'shell'>): boolean {
   const founder = personOf(shell, next.shell.core.map.credentials.creator);
   return moveNoticesIn(shell.core.map.replica, shell.members).some(

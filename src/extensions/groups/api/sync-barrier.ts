@@ -191,12 +191,12 @@ export class SyncBarrier {
   /** Runs `#catchUp`, with the same parameters and result, and repeats it on the new topic after an upgrade. */
   async #catchUpAcrossUpgrades(devices: Devices, isUrgent: boolean, demoted?: Devices): Promise<boolean> {
     const group = this.#group;
-    const { shell, protocol } = group;
+    const { shell } = group;
     const isInStep = await this.#catchUp(devices, isUrgent, demoted);
     // Follow an upgrade, unless this device is leaving: the upgrade waits for `leave`, which would deadlock. In the
     // previous topic, any member may have more.
     if (group.shell === shell && this.isUpgradeDue && !group.isEnding)
-      await group.port.moves(protocol.successor).catch(() => undefined);
+      await group.port.upgrades().catch(() => undefined);
     if (group.shell !== shell) return this.#catchUpAcrossUpgrades(devices, isUrgent, demoted);
     return isInStep && !this.isUpgradeDue;
   }

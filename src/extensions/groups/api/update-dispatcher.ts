@@ -156,8 +156,7 @@ export class UpdateDispatcher<T> {
 
   /** If the upgrade fails, it is tried again when the group next starts. */
   #upgrade(): void {
-    const { port, protocol } = this.#group;
-    port.moves(protocol.successor).catch(() => undefined);
+    this.#group.port.upgrades().catch(() => undefined);
   }
 
   /** Registers the stored documents for anti-entropy. */

@@ -121,8 +121,6 @@ export class KeeperFiles {
   #keepers: readonly Keeper[] = [];
   /** The verdicts by keeper and by {@link Wanted.name}, as long as both are current. */
   #verdicts = new Map<PeerId, Map<string, Verdict>>();
-  /** Keepers that refuse to delete files. They are asked again at their next link, since they may have updated. */
-  #refusing: readonly PeerId[] = [];
   #wanted: readonly Wanted[] | undefined;
   /** The names of the user's files that are too old to be wanted, and so get no verdict. */
   #passedOver: ReadonlySet<string> = new Set();
@@ -143,7 +141,6 @@ export class KeeperFiles {
     const hadNamed = this.#hasNamed;
     this.#keepers = keepers;
     if (hadNamed !== this.#hasNamed) this.#wanted = undefined;
-    this.#refusing = this.#refusing.filter((keeper) => keepers.some(({ id }) => id === keeper));
     this.#verdicts = new Map(keepers.map(({ id }) => [id, this.#verdicts.get(id) ?? new Map<string, Verdict>()]));
     this.#advance();
   }
@@ -276,7 +273,7 @@ export class KeeperFiles {
   /** The next job at a keeper: deletions, then uploads, then checks for eviction. It resolves with its success. */
   #job(keeper: PeerId): (() => Promise<boolean>) | undefined {
     const verdicts = this.#verdicts.get(keeper)!;
-    const takenBack = this.#refusing.includes(keeper) ? undefined : this.#port.takenBack(keeper);
+    const takenBack = this.#port.takenBack(keeper);
     if (takenBack !== undefined) return () => this.#release(keeper, takenBack);
     const files = this.#files;
     const file =
@@ -289,9 +286,8 @@ export class KeeperFiles {
       const refused = await this.#poke((done) =>
         this.#port.connections.release(keeper, fileCipherFor(keeper, attachment).storeId, done),
       );
-      if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
       // After `not-yours`, the device that uploaded the file deletes it.
-      if (refused !== undefined && refused !== 'not-yours') return refused === 'forbidden';
+      if (refused !== undefined && refused !== 'not-yours') return false;
     }
     takenBack.done();
     return true;

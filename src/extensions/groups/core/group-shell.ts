@@ -208,12 +208,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     }
   }
 
-  /** Runs a {@link command} in the topic of each earlier protocol version that this device is still in. */
+  /** Runs a {@link command} in the topic of the previous protocol version, if this device is still in it. */
   async commandEarlier(run: (core: GroupCore) => void): Promise<void> {
-    await Promise.all([this.earlier?.command(run), this.earlier?.commandEarlier(run)]);
+    await this.earlier?.command(run);
   }
 
-  /** Ticks the cores in the topics of earlier protocol versions. Call it every few seconds. */
+  /** Ticks the core in that topic. Call it every few seconds. */
   tickEarlier(): void {
     this.commandEarlier((core) => core.tick(false)).catch(() => undefined);
   }

@@ -27,8 +27,8 @@ export const LAST_EPHEMERAL = 'passing';
 export const MAILBOX_SECRET = 'letters';
 /** The database key of the schedule for key rotation, which notes since when the group uses its current secrets. */
 export const KEY_ROTATION = 'renewal';
-/** The key of a flag: some stored message has a form that may be unreadable. */
-export const HAS_EXTENDED = 'later';
+/** The key of a flag: a stored message may be one that this release cannot read. */
+export const HAS_UNREADABLE = 'later';
 
 /** A key in the app's values: the topic of the group that this one has copied. It is saved in the copy's commit. */
 export const COPIED = 'copied';
@@ -132,8 +132,8 @@ export function restore(
     runs.sort((a, b) => a.first - b.first);
     const upTo = members.members.get(author)?.upTo ?? 0;
     if (hasAppEntries(saved, runs.at(-1)!))
-      log.restore(author, withAppEntries(saved, runs, upTo), saved.has(HAS_EXTENDED), isAppEntry);
-    else log.restore(author, chatIn(saved, runs), saved.has(HAS_EXTENDED));
+      log.restore(author, withAppEntries(saved, runs, upTo), saved.has(HAS_UNREADABLE), isAppEntry);
+    else log.restore(author, chatIn(saved, runs), saved.has(HAS_UNREADABLE));
   }
   return map;
 }

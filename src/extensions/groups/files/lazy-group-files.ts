@@ -115,7 +115,7 @@ export class LazyGroupFiles {
     const open = async (): Promise<Files> => {
       const files = await this.#open();
       if (size === 0 && !files.isWhole(file)) await files.take(new Uint8Array());
-      // A member that runs an earlier release may still serve a taken-back file, so it is not requested.
+      // A member that has not got the take-back may still serve a taken-back file, so it is not requested.
       if (!files.isWhole(file) && this.#port.isTakenBack(attachment)) throw takenBack(file);
       if (!files.isWhole(file)) this.#request(attachment);
       return files;

@@ -206,7 +206,7 @@ export class GroupJoiner {
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 
-  /** Appends a number to a taken name. Inviters of earlier releases tell the name only once the link is used up. */
+  /** Appends a number to a taken name. The link is used up by now, so an error would cost the user the invite. */
   async #freeName(name: string): Promise<string> {
     let [free, number] = [name, 1];
     while ((await this.#whyTaken(free)) !== undefined) {

@@ -31,7 +31,6 @@ export function admitOffline(
   by: Identity,
   device: Pick<Identity, 'id' | 'sign'>,
   name: string,
-  nowMs: number,
   after?: number,
 ): readonly Uint8Array[] {
   const context = contextOf(group);
@@ -40,9 +39,9 @@ export function admitOffline(
   const inside = membersOf(group, by.id, statements);
   if (!inside.isIn(by.id) || inside.isIn(device.id)) return statements;
   const { person } = inside.members.get(by.id)!;
-  const adds = inside.admit(device.id, true, name, nowMs, false, after);
+  const adds = inside.admit(device.id, true, name, false, after);
   const added = [...statements, ...Array.from(adds, (one) => signBy(by, one))];
   // Only the first statement, the `agree`, is signed here. A running node signs its profile itself.
-  const [agreement] = membersOf(group, device.id, added).introduce({ person, name }, nowMs, () => new Uint8Array(32));
+  const [agreement] = membersOf(group, device.id, added).introduce({ person, name }, () => new Uint8Array(32));
   return agreement === undefined ? added : [...added, signBy(device, agreement)];
 }

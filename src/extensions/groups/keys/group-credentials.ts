@@ -19,7 +19,7 @@ export interface GroupCredentials {
   readonly purpose?: string | undefined;
 }
 
-/** The newest version of the group protocol that release 0.2 speaks. It takes every higher number for this one. */
+/** The oldest group protocol version that a node runs, and that of every device group. */
 export const PROTOCOL_V2 = 2;
 /** The newest group protocol version that this node speaks. */
 export const NEWEST_PROTOCOL = 3;
@@ -43,7 +43,7 @@ export function isSpoken(group: Pick<GroupCredentials, 'rules'>, newest: number 
   return versionOf(group) <= newest;
 }
 
-/** Whether release 0.2 must not see the group, which it would take for one of v2. */
+/** Whether the group's protocol version is v3 or later. */
 export function isAboveV2(group: Pick<GroupCredentials, 'rules'>): boolean {
   return !isSpoken(group, PROTOCOL_V2);
 }
@@ -58,7 +58,7 @@ export function successorOf({ rules = 1, began = rules, ...group }: GroupCredent
   return { ...group, rules: rules + 1, began };
 }
 
-/** The credentials under which a group runs: v1 is only read. */
+/** The credentials under which a group runs: one of v1 moves to v2. */
 export function pastV1<Group extends GroupCredentials>(group: Group): Group {
   return versionOf(group) === 1 ? { ...group, rules: PROTOCOL_V2, began: 1 } : group;
 }

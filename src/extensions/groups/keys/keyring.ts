@@ -155,7 +155,7 @@ export class Keyring {
   readonly #syncKey: Key;
   #current: Key | undefined;
 
-  constructor(first: Uint8Array, rules: number = 1) {
+  constructor(first: Uint8Array, rules: number) {
     this.#groupSecret = first;
     this.#version = rules;
     this.#syncKey = this.#keyFor('group sync', []);

@@ -54,7 +54,7 @@ const MAX_BROADCASTS = 8;
 /** The most answers in the queue, one for each device (our choice). A device whose answer was dropped asks again. */
 const MAX_ANSWERS = 32;
 export const DAY_MS: number = 24 * 60 * 60 * 1000;
-/** How long keepers of release 0.2 retain a sealed box, in ms. */
+/** How long this device counts on a keeper to retain a sealed box, in ms. */
 export const MAILBOX_TTL_MS: number = 30 * DAY_MS;
 /** Ends each box that another continues. It is as long as a secret, so the box is not taken for a request. */
 const CONTINUED = new Uint8Array(SECRET_BYTES);
@@ -268,7 +268,10 @@ function fits(content: readonly Uint8Array[]): boolean {
   return bytes <= MAX_MAILBOX_ITEM_BYTES;
 }
 
-/** The newest removals with their proofs, or release 0.2 would hand the new secret to a removed member. */
+/**
+ * The newest removals with their proofs. The receiver reads the old store first, where a removed member may have
+ * written since, and the new store with the removal may have expired.
+ */
 function newestOf(removals: MembershipLog['removalProofs']): readonly Uint8Array[] {
   const found = new Set<Uint8Array>();
   let room = MAX_REMOVALS_BYTES;

@@ -12,7 +12,7 @@ import type { GroupUpdate } from '../core/group-update-types.ts';
 import { APP_VALUES } from '../core/group-storage.ts';
 
 /**
- * Stays in the previous topic for members who are offline or have yet to update, and forwards their statements and
+ * Stays in the previous topic for members who have yet to follow, and forwards their statements and
  * messages. Resolves when that topic can be deleted. Rejects if the successor closes before.
  */
 export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell): Promise<void> {

@@ -365,7 +365,7 @@ export class RunningGroups {
       leaves: async (group, devices) => this.own?.leaves(group, devices),
       isAwaited: (group) => this.#registry.groups.get(group)?.isAwaited === true,
       remembers: (group, past) => this.#registry.command({ type: 'past', name: group, past }),
-      moves: (version) => this.upgrade(name, version),
+      upgrades: () => this.upgrade(name, NEWEST_PROTOCOL),
       left: async (group, isHeard) => {
         await this.#port.invites.leave(group);
         await (isHeard ? this.#registry.save(group, undefined) : this.#registry.savePendingLeave(group));
@@ -407,7 +407,7 @@ export class RunningGroups {
       await this.#pendingLeaves?.rejoined(idOfGroup(group), handle);
     }
     meetMembers(this.#port, shell);
-    if (group.began !== undefined) reportMissedUpgrades(handle, this.#port.clock);
+    if (group.began !== undefined) reportMissedUpgrades(handle);
     if (this.#isClosed) await handle.end();
     else this.#opened.next(handle);
     return handle;

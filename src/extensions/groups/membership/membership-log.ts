@@ -119,30 +119,30 @@ export interface MembershipLog {
   readonly isKeyStale: boolean;
   /** Devices whose removal was undone by a concurrent change. They are members, but get no data until removed again. */
   readonly suspended: readonly PeerId[];
-  /** Whether a grant is open only because its removal no longer counts. Group protocol v1 lacks this method. */
-  isUndone?(grant: string): boolean;
+  /** Whether a grant is open only because its removal no longer counts. */
+  isUndone(grant: string): boolean;
   /** Devices whose `add` never counted, as when its signer was removed concurrently. */
   readonly uncounted: readonly PeerId[];
-  /** Those of {@link uncounted} that a removal by this device has kept out, with their names. v1 has none. */
-  readonly cutOff?: ReadonlyMap<PeerId, string>;
+  /** Those of {@link uncounted} that a removal by this device has kept out, with their names. */
+  readonly cutOff: ReadonlyMap<PeerId, string>;
   /** Whether a removal names that grant. The grant itself need not have arrived. */
   isRevoked(grant: string): boolean;
   /** Whether a removal with `revoke` has ended a grant of the device. */
-  wasRevoked?(device: PeerId): boolean;
+  wasRevoked(device: PeerId): boolean;
   /** Whether another device has ever ended a grant of this one. */
-  wasRemoved?(device: PeerId): boolean;
+  wasRemoved(device: PeerId): boolean;
   /** Whether the device has signed the end of one of these grants, even if that does not count. */
-  hasSignedEndOf?(device: PeerId, grants: readonly string[]): boolean;
+  hasSignedEndOf(device: PeerId, grants: readonly string[]): boolean;
   /** Whether the device has ever signed its profile. */
   hasProfile(device: PeerId): boolean;
   /** v3 only: the first grants of the people as whom the device's user was admitted, by its profile. Empty for one. */
   aliasesOf?(device: PeerId): readonly string[];
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean;
-  /** Whether a device of the same person removed this one and stayed. In v1, also if the remover left with it. */
+  /** Whether a device of the same person removed this one and stayed. */
   isSingledOut(device: PeerId): boolean;
-  /** The removals of devices by other people, also of devices that are back. `undefined` in group protocol v1. */
-  readonly expulsions?: readonly Expulsion[];
+  /** The removals of devices by other people, also of devices that are back. */
+  readonly expulsions: readonly Expulsion[];
   /** Whether the device is only the spare key of a backup. */
   isSpare(device: PeerId): boolean;
   /** v3 only: the grants of personal links, ended or not. Each is a device of its person that never runs. */
@@ -177,10 +177,9 @@ export interface MembershipLog {
 
   /**
    * The stored statements, by id.
-   * @param isExtended selects the replica `more` in place of `roll`. In v1 it has the statements that release 0.1
-   *   cannot read, and in an upgraded group all statements of v1
+   * @param isOfV1 selects the replica `more`, with those of protocol v1, in place of `roll`
    */
-  signed(isExtended: boolean): ReadonlyMap<string, Uint8Array>;
+  signed(isOfV1: boolean): ReadonlyMap<string, Uint8Array>;
   /** The id of a signed statement. */
   idOf(signed: Uint8Array): string;
   has(id: string): boolean;
@@ -216,7 +215,6 @@ export interface MembershipLog {
     device: PeerId,
     isOwn: boolean,
     name: string,
-    nowMs: number,
     isAutomatic?: boolean,
     after?: number,
     under?: string,
@@ -234,7 +232,7 @@ export interface MembershipLog {
     unseen: readonly string[],
     isFinal?: boolean,
   ): Iterable<object>;
-  /** Ends the grant of an unused backup, which nobody has seen. Yields nothing if it has ended, or in v1. */
+  /** Ends the grant of an unused backup, which nobody has seen. Yields nothing if it has ended. */
   revoke(grant: string): Iterable<object>;
   /** Rotates the group key: replaces all epoch secrets by a new one. */
   rotateKey(newSecret: () => string): Iterable<object>;
@@ -245,10 +243,5 @@ export interface MembershipLog {
    * @param key returns this device's sealed-box key
    * @param hasAppEntries whether a device has app entries, whose grants are then never garbage-collected
    */
-  introduce(
-    profile: OwnProfile,
-    nowMs: number,
-    key: () => Uint8Array,
-    hasAppEntries?: (device: PeerId) => boolean,
-  ): Iterable<object>;
+  introduce(profile: OwnProfile, key: () => Uint8Array, hasAppEntries?: (device: PeerId) => boolean): Iterable<object>;
 }

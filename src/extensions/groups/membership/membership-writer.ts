@@ -140,8 +140,8 @@ export class MembershipWriter {
   #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean, under?: string, extra?: object): void {
     if (!this.isIn || !this.#members.mayAdd(isOwn)) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
     if (!isOwn && this.#members.roles?.mayInvite === false) return this.#refuse('may-not-invite');
-    const [nowMs, after] = [this.#port.now(), this.excludedUpTo(device)];
-    for (const add of this.#members.admit(device, isOwn, name, nowMs, isAutomatic, after, under))
+    const after = this.excludedUpTo(device);
+    for (const add of this.#members.admit(device, isOwn, name, isAutomatic, after, under))
       this.publish([{ ...add, ...extra }]);
   }
 
@@ -333,8 +333,8 @@ export class MembershipWriter {
           person,
           reason: 'a device of this person is out, because its admission stopped counting. It needs a new invite',
         });
-    for (const [person, called] of this.#members.cutOff ?? [])
-      if (!before.has(person) && cutOff?.has(person) !== true)
+    for (const [person, called] of this.#members.cutOff)
+      if (!before.has(person) && !cutOff.has(person))
         this.#warn({
           name: 'revoked',
           person,
@@ -350,8 +350,8 @@ export class MembershipWriter {
     for (const { device, person } of this.#members.members.values()) {
       const former = before.get(device);
       if (former?.isIn !== false || !this.#isActive(device)) continue;
-      if (this.#members.wasRevoked?.(device) === true) this.#warn({ name: 'removal-undone', person, reason });
-      else if (this.#members.wasRemoved?.(device) !== false) this.readmissions.add(device, former.upTo);
+      if (this.#members.wasRevoked(device)) this.#warn({ name: 'removal-undone', person, reason });
+      else if (this.#members.wasRemoved(device)) this.readmissions.add(device, former.upTo);
     }
   }
 
@@ -415,14 +415,14 @@ export class MembershipWriter {
 
   /** Signs the statements due from this device: its `agree` and profile, confirmations, and repeated removals. */
   introduce(): void {
-    const { profile, saved, keepers, now, newSecret, hasAppEntries } = this.#port;
+    const { profile, saved, keepers, newSecret, hasAppEntries } = this.#port;
     // A device makes its sealed-box key with its first statement. So a saved log without that key came from a backup.
     const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
     const key = (): Uint8Array => {
       if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));
       return (this.#boxPublicKey ??= boxPublicKeyOf(this.#boxSecretKey));
     };
-    this.publish(this.#members.introduce(profile, now(), key, hasAppEntries));
+    this.publish(this.#members.introduce(profile, key, hasAppEntries));
     if (isFromBackup) keepers.askForSecrets();
   }
 

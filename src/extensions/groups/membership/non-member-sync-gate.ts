@@ -190,7 +190,7 @@ export class NonMemberSyncGate {
 
   /** Sends a non-member the ids of the statements that it may request. */
   #offerProof(peer: PeerId): void {
-    // The proof confirms a goodbye, and a leaver up to release 0.4 then deletes its messages. So request them first.
+    // The proof confirms a goodbye, after which the leaver may go offline. So request its messages first.
     if (!this.#leaving.has(peer) && this.#owesMessages(peer)) {
       this.#lateRequests.set(peer, this.#lateRequests.get(peer) ?? 0);
       this.#port.poll(peer);

@@ -19,7 +19,7 @@ export interface Applicant {
 /** The fields by which a new invite can later tell, without a clock, which removals came after it. */
 export function snapshotForInvite(our: PeerId, members: MembershipLog): Pick<SavedInvite, 'expelled' | 'grants'> {
   return {
-    expelled: members.expulsions?.map(({ grant }) => grant.slice(0, ID_DIGITS)),
+    expelled: members.expulsions.map(({ grant }) => grant.slice(0, ID_DIGITS)),
     grants: members.grants.flatMap(({ id, device, isOpen }) =>
       isOpen && device === our ? id.slice(0, ID_DIGITS) : [],
     ),
@@ -66,7 +66,7 @@ function refusalOfPerson(members: MembershipLog, invite: SavedInvite, applicant:
 /** A readmitted maker has a new grant, so its earlier invites stay invalid even if it never saw itself outside. */
 function hasEndedWithMaker({ grants: held }: SavedInvite, members: MembershipLog): boolean {
   const isInForce = (prefix: string): boolean =>
-    members.grants.some(({ id, isOpen }) => isOpen && id.startsWith(prefix) && members.isUndone?.(id) !== true);
+    members.grants.some(({ id, isOpen }) => isOpen && id.startsWith(prefix) && !members.isUndone(id));
   return held?.some(isInForce) === false;
 }
 

@@ -148,7 +148,7 @@ export interface Forget extends Origin {
 /** A statement of a type that this release does not know. It is stored and forwarded, and has no effect. */
 interface Unknown extends Origin {
   readonly type: 'unknown';
-  /** In v2: true if the type is `upgrade`. Release 0.2 does not know it, so it counts like any unknown one. */
+  /** In v2: true if the type is `upgrade`. The rules of v2 count it like any unknown one. */
   readonly isUpgrade?: boolean;
 }
 

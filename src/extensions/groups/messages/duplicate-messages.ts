@@ -96,7 +96,7 @@ export function forkedIdOf({ author, origin }: Entry): string | undefined {
 
 /**
  * Whether a change applies to this entry. A forked id names two messages, so a change has the hash of its target.
- * Release 0.2 omits the hash. The messages' author signs such a change again for the right copy, and a change by
+ * A change that 0.2 signed has no hash. The messages' author signs it again for the right copy, and one by
  * another device applies to both.
  */
 export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {

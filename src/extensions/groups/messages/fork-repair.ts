@@ -22,7 +22,7 @@ import { listOf, type MessageCodec } from './wire-format-codecs.ts';
 export const FORK = 'fork';
 /** The key under which a member saves the last number before a broken link in an author's hash chain. */
 export const brokenKey = (author: PeerId): string => `broken/${author}`;
-/** The most tips in a `hello` (our choice). Release 0.3 reads the first two. */
+/** The most tips in a `hello` (our choice). */
 const MAX_TIPS = 10;
 /** The most mismatches that wait for a repair (our choice). A later `hello` names the others again. */
 const MAX_MISMATCHES = 64;

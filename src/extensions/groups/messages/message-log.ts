@@ -145,7 +145,7 @@ export class MessageLog {
   bytes = 0;
   #last = 0;
   /** True if the log has a message that this release cannot read. */
-  hasExtended = false;
+  hasUnreadable = false;
   /** How many of an author's missing messages only wait for their take-back. Each may be a gap beyond the limit. */
   blanksOf: (author: PeerId) => number = () => 0;
 
@@ -230,7 +230,7 @@ export class MessageLog {
     else if (number > line.high + 1) line.gaps = [...line.gaps, [line.high + 1, number - 1]];
     line.high = Math.max(line.high, number);
     this.#limitGaps(author, line);
-    this.hasExtended ||= entry.isUnreadable === true;
+    this.hasUnreadable ||= entry.isUnreadable === true;
     this.#last = Math.max(this.#last, entry.order);
     this.apps.fill(author, number);
     this.#witness(entry);
@@ -274,7 +274,7 @@ export class MessageLog {
   restore(
     author: PeerId,
     entries: readonly (Entry | ClosedBlock<Entry>)[],
-    hasExtended: boolean,
+    hasUnreadable: boolean,
     isApp?: (entry: Entry) => boolean,
   ): void {
     const last = this.#countsUpTo(author);
@@ -309,7 +309,7 @@ export class MessageLog {
     line.gaps = gaps;
     const excess = gaps.length - MAX_GAPS - this.blanksOf(author);
     if (excess > 0) raise(line, gaps[excess - 1]![1]);
-    this.hasExtended ||= hasExtended;
+    this.hasUnreadable ||= hasUnreadable;
     // Between gaps an author's timestamps rise, so the last entry has the highest.
     this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));
     if (line.high > 0) this.#lines.set(author, line);

@@ -16,7 +16,7 @@ import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { Tombstones, TOMBSTONES, type TombstonesPort } from './tombstones.ts';
 import type { VoidQuota } from '../roles/void-quota.ts';
-import { HAS_EXTENDED } from '../core/group-storage.ts';
+import { HAS_UNREADABLE } from '../core/group-storage.ts';
 import { isLinkTo } from '../keys/keyring.ts';
 import { withDense } from './wire-format-codecs.ts';
 
@@ -148,7 +148,7 @@ export class MessageStore {
   get entries(): readonly Entry[] {
     const all = this.#log.entries;
     // Filtering decodes every entry, which takes longer than the rest of a start, so it is skipped if possible.
-    const entries = this.#log.hasExtended ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
+    const entries = this.#log.hasUnreadable ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
     const more = this.tombstones.entries.filter(({ author, number }) => this.#log.get(author, number) === undefined);
     if (more.length === 0) return entries;
     return [...entries, ...more].sort((a, b) =>
@@ -204,12 +204,12 @@ export class MessageStore {
       if (!isOfApp(entry)) this.#fresh.push(entry);
       return false;
     }
-    const { hasExtended } = this.#log;
+    const { hasUnreadable } = this.#log;
     const hasRoom = !isOfApp(entry) || author === this.#our || this.apps.hasRoomFor(entry);
     if (!this.#log.add(entry, hasRoom)) return false;
     if (!hasRoom) return true;
     this.voids?.changed([entry]);
-    if (this.#log.hasExtended && !hasExtended) this.#save(HAS_EXTENDED, true);
+    if (this.#log.hasUnreadable && !hasUnreadable) this.#save(HAS_UNREADABLE, true);
     this.blocks.save(author, number, bytes.length);
     this.#eraser?.stored(entry);
     if (isOfApp(entry)) this.apps.added(entry);

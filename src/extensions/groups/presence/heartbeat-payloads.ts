@@ -13,7 +13,7 @@ import { PART_BYTES } from '../sync/summaries.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import { SYNC_VERSION } from '../sync/anti-entropy.ts';
 
-/** The most heartbeats that are retained: as many as a v1 or v2 group has devices. */
+/** The most heartbeats that are retained: as many as a v2 group has devices. */
 const MAX_HEARTBEATS = 256;
 
 interface StoredHeartbeat {

@@ -16,7 +16,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { OverdueWants } from './overdue-wants.ts';
 import { asRecord, inParts, isSame, merged, changedFields, PART_BYTES, short, UNKNOWN } from './summaries.ts';
 
-/** The version of the sync messages, not of the group protocol. Release 0.12 takes a neighbour that names none for version 1. */
+/** The version of the sync messages. Only 0.12 reads it, which takes a neighbour that names none for version 1. */
 export const SYNC_VERSION = 2;
 
 /**

@@ -18,8 +18,7 @@ const MAX_STATEMENTS = 2_048;
 const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
 
 /**
- * The membership statements, as two replicas. `more` has those that release 0.1 cannot read. That release does not
- * know this replica, and so never asks for it.
+ * The membership statements, as two replicas. `more` has those that were signed under protocol v1.
  * @param merge adds statements, and returns whether anything changed
  */
 export function membershipReplicas(
@@ -27,20 +26,20 @@ export function membershipReplicas(
   contexts: readonly Uint8Array[],
   merge: (signed: readonly Uint8Array[]) => boolean,
 ): { readonly membership: Replica; readonly more: Replica } {
-  const replica = (isExtended: boolean): SetReplica => {
+  const replica = (isOfV1: boolean): SetReplica => {
     return {
       isSet: true,
-      // An empty `more` has no summary, so that the hash of all summaries can equal that of release 0.1.
+      // An empty `more` has no summary, and so is no part of the hash of all summaries.
       summary: () => {
-        const ours = members.signed(isExtended);
-        return isExtended && ours.size === 0 ? undefined : [...ours.keys()];
+        const ours = members.signed(isOfV1);
+        return isOfV1 && ours.size === 0 ? undefined : [...ours.keys()];
       },
       lacks: (theirs) => idsOf(theirs).some((id) => !members.knows(id)),
       missing: (theirs, maxBytes) => {
         const isWanted = wantedBy(theirs);
-        const list = [...members.signed(isExtended)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
+        const list = [...members.signed(isOfV1)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
         // `roll` is never cut, since a grant counts only together with the grants above it.
-        return packed(isExtended ? upTo(maxBytes, list) : list);
+        return packed(isOfV1 ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {
         const fresh = listOf(bytes).filter((one) => !members.has(members.idOf(one)));

@@ -10,7 +10,7 @@ export const MOVED_COPY = 'moved/copy';
 
 export interface MoveNotice {
   readonly device: PeerId;
-  /** A tag that only the new group's members recognise. 0.6 wrote the device's id. */
+  /** A tag that only the new group's members recognise. A notice that 0.6 signed has the device's id. */
   readonly successor: unknown;
 }
 
@@ -32,9 +32,7 @@ export function moveNoticesIn(map: SharedMap, members: MembershipLog): readonly 
 
 /** Whether a device is out by its own person's choice. */
 export function hasQuit(members: MembershipLog, device: PeerId): boolean {
-  return (
-    members.members.get(device)?.isIn === false && members.expulsions?.every((one) => one.device !== device) === true
-  );
+  return members.members.get(device)?.isIn === false && members.expulsions.every((one) => one.device !== device);
 }
 
 /** Whether the device's person has become a reader since, or was removed by somebody else. */

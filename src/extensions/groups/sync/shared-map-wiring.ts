@@ -82,8 +82,7 @@ export class SharedMapWiring {
 
   /**
    * Writes values that all members get. `null` deletes one.
-   * @returns `false`, refusing the event, if this device is no member or its quota is
-   * exceeded
+   * @returns `false`, refusing the event, if this device is no member or its quota is exceeded
    */
   put(values: Readonly<Record<string, unknown>>): boolean {
     const { our, members, restored, wrote } = this.#port;

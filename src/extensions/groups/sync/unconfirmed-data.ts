@@ -103,8 +103,8 @@ export class UnconfirmedData {
   }
 
   /**
-   * Whether this device has left, and no member is known to have all its entries. Members up to release 0.4 send a
-   * leaver no receipt, so beside them an earlier confirmation, also a keeper's, has to do.
+   * Whether this device has left, and no member is known to have all its entries. Until a member has sent a receipt,
+   * a confirmation from before the leave counts, also a keeper's.
    */
   get owesLog(): boolean {
     const { members, logProgress } = this.#port;
@@ -160,7 +160,7 @@ export class UnconfirmedData {
   tick(): void {
     const { logProgress } = this.#port;
     if (this.#last > this.#confirmed) this.#confirm(logProgress.confirmedAfter(this.#confirmed));
-    // Members send no receipts in a large group, under protocol v1, or before 0.4 for the entries of apps.
+    // Members send no receipts in a large group.
     if (this.#awaited > this.#confirmed && this.#askedFor !== this.#last && this.#isUrgent) {
       [this.#askedFor, this.#ticksSinceAsking] = [this.#last, 0];
       logProgress.askNeighbours();

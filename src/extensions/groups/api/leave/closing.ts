@@ -72,7 +72,7 @@ export class Closing {
     const { protocol } = group;
     return group.leaving.catch(async (error: unknown) => {
       if (!(error instanceof UpgradeDue)) throw error;
-      await group.port.moves(protocol.successor);
+      await group.port.upgrades();
       if (group.protocol === protocol) throw closedError(group.name);
       return this.leave(options);
     });

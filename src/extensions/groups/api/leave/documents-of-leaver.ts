@@ -13,7 +13,7 @@ import type { Replica } from '../../sync/anti-entropy.ts';
 import { documentLibrary } from '../document-library.ts';
 import type { GroupContext } from '../group-context.ts';
 
-/** An app entry that belongs to no app, so that earlier releases store and forward it. */
+/** An app entry that belongs to no app, so that no app and no history shows it. */
 const DOCUMENT = `${APP_ENTRY}document`;
 /** The most bytes of a document and its name. The rest of a message is for the header. */
 const MAX_BYTES: number = HARD_MAX_PAYLOAD_BYTES - 1_024;

@@ -1,7 +1,7 @@
 /**
  * Delays a device's goodbye until a keeper or a remaining member has the user's files and the app's replicas, such
- * as Yjs documents. After the goodbye, only members from 0.4 on take its files (`files-of-leaver.ts`) and documents
- * (`documents-of-leaver.ts`), and none accepts a change of another replica. I/O adapter.
+ * as Yjs documents. After the goodbye, members take only its files (`files-of-leaver.ts`) and documents
+ * (`documents-of-leaver.ts`), and no change of another replica. I/O adapter.
  */
 import { firstValueFrom } from 'rxjs';
 import { HearsayError } from '../../../../base/errors.ts';

@@ -96,13 +96,13 @@ export class LinkIssuer {
   async #grant(handle: AnyHandle, keys: readonly PeerId[], terms: LinkTerms): Promise<Uint8Array> {
     const { our, clock } = this.#port.node;
     let first!: Uint8Array;
-    const grantAll = ({ members, membership, nowMs }: GroupCore): void => {
+    const grantAll = ({ members, membership }: GroupCore): void => {
       if (!membership.isIn) throw refusalOf('not-a-member', handle.name);
       // The last removal is reserved for leaving, and a link that cannot be withdrawn must not be made.
       if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
       for (const key of keys) {
         if (!members.mayAdd()) throw noRoomError(handle.name, keys.length);
-        membership.publish(granting(members, key, terms, nowMs));
+        membership.publish(granting(members, key, terms));
       }
       const granted = keysIn(members).filter((one) => keys.includes(one.key) && isOpen(one));
       if (granted.length < keys.length) throw noRoomError(handle.name, keys.length);
@@ -217,10 +217,10 @@ export class LinkIssuer {
 }
 
 /** Signs the removal of these link keys, or throws and changes nothing. */
-function end({ members, membership, nowMs }: GroupCore, keys: readonly LinkKey[], handle: AnyHandle): void {
+function end({ members, membership }: GroupCore, keys: readonly LinkKey[], handle: AnyHandle): void {
   if (keys.length === 0) return;
   if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
-  membership.publish(withdrawal(members, keys, nowMs));
+  membership.publish(withdrawal(members, keys));
   if (keysIn(members).some((one) => isOpen(one) && keys.some(({ id }) => id === one.id)))
     throw handle.refusal('not-yours');
 }

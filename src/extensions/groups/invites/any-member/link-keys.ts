@@ -83,7 +83,7 @@ function isRemovedSince(members: MembershipLog, arrivals: ArrivalOrder, key: Lin
   const personOf = (one: PeerId): PeerId | undefined => members.members.get(one)?.person;
   const isLater = (one: Expulsion): boolean =>
     personOf(one.by) === personOf(key.inviter) ? one.count > key.count : arrivedAfter(arrivals, one, key.id);
-  return members.isRemoved(device) && (members.expulsions ?? []).some((one) => one.device === device && isLater(one));
+  return members.isRemoved(device) && members.expulsions.some((one) => one.device === device && isLater(one));
 }
 
 /**
@@ -118,7 +118,7 @@ export function keysUnder(members: MembershipLog, our: PeerId, orBelow: boolean)
   const people = members.grants.flatMap(({ device, isOpen: isIn, person }) => (device === our && isIn ? person : []));
   const isAbove = (grant: Grant | undefined): boolean =>
     grant !== undefined && (people.includes(grant.person) || isAbove(grant.under));
-  // In v1 and v2, `mayRemove` does not cover link keys, so the authority follows from who admitted whom.
+  // In v2, `mayRemove` does not cover link keys, so the authority follows from who admitted whom.
   const mayEnd = ({ key, grant }: LinkKey): boolean =>
     members.roles === undefined ? isAbove(grant) : members.mayRemove(key);
   return keysIn(members).filter(

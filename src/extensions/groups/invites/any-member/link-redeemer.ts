@@ -232,7 +232,7 @@ function nobodyError(errors: readonly HearsayError[]): HearsayError {
   const why =
     refusal === undefined
       ? 'No member of the group answers.'
-      : 'The members who are online cannot let you in: they do not know this link, have left, or need to update hearsay.';
+      : 'The members who are online cannot let you in: they do not know this link, or have left.';
   return new HearsayError('HEARSAY_UNREACHABLE', {
     field: 'link',
     message: `${why} Ask the inviter or another member to start the app, then try again with the same link.`,

@@ -56,8 +56,8 @@ export function keyGrantIn(bytes: unknown): KeyGrant | undefined {
 }
 
 /** The statement by which this device grants a key. */
-export function* granting(members: MembershipLog, key: PeerId, terms: LinkTerms, nowMs: number): Iterable<object> {
-  for (const add of members.admit(key, false, KEY_NAME, nowMs)) yield { ...add, isKey: true, ...terms };
+export function* granting(members: MembershipLog, key: PeerId, terms: LinkTerms): Iterable<object> {
+  for (const add of members.admit(key, false, KEY_NAME)) yield { ...add, isKey: true, ...terms };
 }
 
 /**
@@ -93,7 +93,7 @@ export function redemption(
 }
 
 /** The statements by which this device ends the grants of keys. Devices that a key has admitted stay. */
-export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
+export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[]): Iterable<object> {
   // After an upgrade, keys that were granted under v2 end by statements of v3.
   const isV3 = members.roles !== undefined;
   const step = isV3 ? 1 : MAX_ENDS;
@@ -101,9 +101,7 @@ export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], n
     const some = keys.slice(from, from + step);
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
     // Take `place` and `count` from an `add` that is drafted but never signed: any statement would have the same.
-    const [{ place: grantId, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [
-      Record<string, unknown>,
-    ];
+    const [{ place: grantId, count }] = members.admit(some[0]!.key, false, KEY_NAME) as [Record<string, unknown>];
     yield { ...ending(some, keeps, isV3), place: grantId, count };
   }
 }

@@ -72,7 +72,7 @@ function admit(core: GroupCore, group: GroupCredentials, token: Uint8Array, name
   if (!members.isIn(identity.id)) return;
   const view = membersOf(group, identity.id, statementsOf(members));
   const person = isOwn ? members.members.get(our)!.person : identity.id;
-  for (const body of view.introduce({ person, name }, nowMs, () => boxPublicKeyOf(boxSecret))) {
+  for (const body of view.introduce({ person, name }, () => boxPublicKeyOf(boxSecret))) {
     const statement = signed(identity.id, (bytes) => identity.sign(concat([contextOf(group), bytes])), body);
     view.merge([statement]);
     membership.merge([statement]);

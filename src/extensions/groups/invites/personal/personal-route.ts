@@ -164,7 +164,7 @@ export class PersonalRoute implements JoinRoute {
     await this.#port.nameIfUnnamed(name);
     await shell.command(({ members, membership, keepers, sync, nowMs }) => {
       const [before, after] = [statementsOf(members), membership.excludedUpTo(our)];
-      membership.merge(admitOffline(before, this.#welcome, identity, { id: our, sign }, name, nowMs, after));
+      membership.merge(admitOffline(before, this.#welcome, identity, { id: our, sign }, name, after));
       sync.changed();
       // A box's number is the time of its posting. Storages that live for a week never rotate, so boxes would expire.
       if (newest.number < nowMs - UNUSED_STORE_MS)

@@ -142,10 +142,7 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
     });
   }
 
-  /**
-   * Asks a keeper to delete the encrypted store that holds one file. Keepers of release 0.2 refuse that as
-   * `forbidden`.
-   */
+  /** Asks a keeper to delete the encrypted store that holds one file. */
   release(keeper: PeerId, storeId: string, done: (refused: string | undefined) => void): void {
     this.poke(keeper, RELEASE, storeId, done);
   }

@@ -11,9 +11,8 @@ const MIN_ITEMS = 64;
 function isWorthPacking(store: RemoteStore): boolean {
   const chain = store.chains.get('log');
   if (chain === undefined || store.isClosed) return false;
-  const [items, , , bytes] = stateOf(store, chain);
-  // A keeper of release 0.5 reports no limit, and only refuses.
-  const limit = store.report.nearLimit ?? (isFull(store) && store.report.isFull !== true ? bytes : Infinity);
+  const [items] = stateOf(store, chain);
+  const limit = store.report.nearLimit ?? Infinity;
   return items >= MIN_ITEMS && items * SAVED_PER_ITEM >= MIN_GAIN * limit;
 }
 

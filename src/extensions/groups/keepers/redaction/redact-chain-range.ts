@@ -51,7 +51,7 @@ export async function redact(links: Links, our: PeerId, job: Redaction): Promise
       const replacement = { shelf: storeId, chain: chain.id, number, salt, item: sealOwn(chain, our, { item, tip }) };
       bytes += item.length;
       const refused = await new Promise((resolve) => links.poke(keeper, REPLACE, replacement, resolve));
-      if (refused !== undefined) return { result: refused === 'forbidden' ? 'unsupported' : 'failed', bytes };
+      if (refused !== undefined) return { result: 'failed', bytes };
     }
   }
   return { result: stretch.deltas.size === 0 ? 'gone' : 'done', bytes };

@@ -61,8 +61,8 @@ export interface Redaction extends Span {
 }
 
 export interface Redacted {
-  /** `gone`: the keeper has none of these items any more. `unsupported`: it runs release 0.2. */
-  readonly result: 'done' | 'gone' | 'failed' | 'unsupported';
+  /** `gone`: the keeper has none of these items any more. */
+  readonly result: 'done' | 'gone' | 'failed';
   /** The bytes downloaded and uploaded in this attempt. */
   readonly bytes: number;
 }
@@ -178,9 +178,9 @@ export class Uploads {
       this.#port.save(key, undefined);
     }
     if ([...this.#dueElsewhere().keys()].join() !== this.#unselected.join()) this.#port.review();
-    // A lost link ends the running redaction, and a keeper that could not replace items may return updated.
+    // A lost link ends the running redaction.
     for (const [keeper, schedule] of this.#schedules)
-      if (!answering.includes(keeper) && (schedule.running !== undefined || schedule.waitMs === Infinity))
+      if (!answering.includes(keeper) && schedule.running !== undefined)
         Object.assign(schedule, { running: undefined, waitMs: schedule.budget.take(0, this.#port.now()) });
     for (const keeper of answering) {
       const span = this.#nextFor(keeper);
@@ -193,7 +193,7 @@ export class Uploads {
   }
 
   redacted(job: Redaction, { result, bytes }: Redacted): void {
-    const pauseMs = { done: 0, gone: 0, failed: RETRY_MS, unsupported: Infinity }[result];
+    const pauseMs = result === 'failed' ? RETRY_MS : 0;
     this.#charge(job.keeper, bytes, pauseMs).running = undefined;
     const key = keyOf(job.shelf, job.from);
     const span = this.#spans.get(key);

@@ -1,6 +1,6 @@
 /**
  * The membership log of a group that was upgraded to protocol v3. It also takes statements of v1 and v2 at any time,
- * since members who have yet to update, and backups from before the upgrade, still sign them.
+ * since members who have yet to follow, and backups from before the upgrade, still bring them.
  */
 import type { PeerId } from '../../../../base/ids.ts';
 import { isBytes } from '../../../../base/util/is-bytes.ts';
@@ -40,8 +40,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     return this.roster.profileBy(device)?.reign === undefined && !this.isSpare(device);
   }
 
-  override signed(isExtended: boolean): ReadonlyMap<string, Uint8Array> {
-    const all = isExtended ? this.v1.statements : [...this.#v2.values(), ...this.#native];
+  override signed(wantsV1: boolean): ReadonlyMap<string, Uint8Array> {
+    const all = wantsV1 ? this.v1.statements : [...this.#v2.values(), ...this.#native];
     return new Map(all.map(({ id, signed }) => [id, signed]));
   }
 

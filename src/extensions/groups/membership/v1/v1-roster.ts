@@ -127,7 +127,7 @@ export class V1Roster {
   }
 
   /**
-   * The person's name in the characters that release 0.1 accepts: from their newest profile, or else from the `add`
+   * The person's name in the characters that a v1 `profile` may have: from their newest profile, or else from the `add`
    * of their first device.
    */
   plainNameOf(person: PeerId): string {

@@ -32,12 +32,12 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   }
 
   isSpare(device: PeerId): boolean {
-    // A device that has yet to update has only a v1 profile.
+    // A device that has yet to move from v1 has only a v1 profile.
     return this.v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
   }
 
-  signed(isExtended: boolean): ReadonlyMap<string, Uint8Array> {
-    return new Map((isExtended ? this.v1.statements : this.roster.own).map(({ id, signed }) => [id, signed]));
+  signed(isOfV1: boolean): ReadonlyMap<string, Uint8Array> {
+    return new Map((isOfV1 ? this.v1.statements : this.roster.own).map(({ id, signed }) => [id, signed]));
   }
 
   has(id: string): boolean {
@@ -51,11 +51,12 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
       if (decoded !== undefined) statements.push(decoded);
       return decoded === undefined;
     });
-    const isNews = this.roster.merge(statements);
-    const isEarlierNews = this.#mergeV1(earlier.flatMap((one) => decodeV1Statement(one) ?? []));
-    // The v1 statements may have brought the grants under which the others were signed.
-    if (isEarlierNews) this.roster.merge(statements, translateV1(this.v1));
-    const isChanged = isNews || isEarlierNews;
+    let isChanged = this.roster.merge(statements);
+    // The v1 statements may bring the grants under which the others were signed, and those may cut v1 statements.
+    for (let v1 = earlier.flatMap((one) => decodeV1Statement(one) ?? []); this.#mergeV1(v1); v1 = []) {
+      this.roster.merge(statements, translateV1(this.v1));
+      isChanged = true;
+    }
     if (isChanged) this.unused.clear();
     return isChanged;
   }
@@ -77,13 +78,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     return this.roster.removal(this.our, device, upTo, [...unseen, ...earlier]);
   }
 
-  *admit(
-    device: PeerId,
-    isOwn: boolean,
-    name: string,
-    _nowMs?: number,
-    isAutomatic: boolean = false,
-  ): Iterable<Statement> {
+  *admit(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean = false): Iterable<Statement> {
     const knew = this.grants.filter((grant) => grant.device === device && !grant.isOpen).length;
     yield { ...this.roster.add(this.our, device, isOwn, name), ...(isAutomatic && { knew }) };
   }
@@ -119,7 +114,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     yield this.roster.upgrade(this.our);
   }
 
-  *introduce(profile: OwnProfile, _nowMs: number, boxKey: () => Uint8Array): Iterable<Statement> {
+  *introduce(profile: OwnProfile, boxKey: () => Uint8Array): Iterable<Statement> {
     const our = this.our;
     if (!this.isIn(our) || this.suspended.includes(our)) return;
     yield* this.ownStatements(profile, boxKey);

@@ -43,7 +43,7 @@ const numbered = <Key>(key: z.ZodMiniType<Key, unknown>): z.ZodMiniType<Readonly
 const last = numbered(device);
 // The membership rules ignore a profile's `aliases`, so a malformed value must not invalidate the profile.
 const aliases = orElse(z.optional(z.array(grant)), undefined);
-// Releases up to 0.4 ignore these flags, so a malformed one must not invalidate its statement either.
+// A malformed flag does not invalidate its statement, which members up to 0.4 have stored and built on.
 const hint = orElse(z.optional(z.boolean()), undefined);
 const origin = { place: grant, count: number };
 const removal = { ...origin, grant, keeps: ids, knew: z.optional(number), isFinal: hint };

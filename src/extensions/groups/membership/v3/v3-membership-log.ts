@@ -71,8 +71,8 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     return links.size > 0 && this.grants.some((grant) => grant.device === device && isBelow(grant));
   }
 
-  signed(isExtended: boolean): ReadonlyMap<string, Uint8Array> {
-    return new Map(isExtended ? [] : this.roster.statements.map(({ id, signed }) => [id, signed]));
+  signed(isOfV1: boolean): ReadonlyMap<string, Uint8Array> {
+    return new Map(isOfV1 ? [] : this.roster.statements.map(({ id, signed }) => [id, signed]));
   }
 
   /**
@@ -117,7 +117,6 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     device: PeerId,
     isOwn: boolean,
     name: string,
-    _nowMs?: number,
     isAutomatic: boolean = false,
     after: number = 0,
     under?: string,
@@ -160,7 +159,6 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
 
   *introduce(
     profile: OwnProfile,
-    _nowMs: number,
     boxKey: () => Uint8Array,
     hasAppEntries?: (device: PeerId) => boolean,
   ): Iterable<object> {
@@ -170,6 +168,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     // user's people, and a removal of one finds the others.
     const people = peopleWith(this.grants, (device) => device === our || profile.isOwn?.(device) === true);
     const extra = people.length > 1 ? { aliases: people } : undefined;
+    // 0.12 holds no entries of a person's later device while any profile lacks `knowsHeld`.
     const isOutdated =
       roster.profileBy(our)?.knowsHeld !== true ||
       roster.profileBy(our)?.reign !== (roster.reign ?? CREATION) ||
