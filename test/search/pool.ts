@@ -41,8 +41,8 @@ const IMITATED_KEYS: readonly Change[] = [
   { file: 'src/extensions/outbox/format/outbox-keys.ts', code: 'montgomeryOf(other)', changed: 'other' },
 ];
 
-/** The commit of release 0.4. */
-export const EARLIER_RELEASE = 'f4a55050';
+/** The commit of release 0.12. */
+export const EARLIER_RELEASE = 'b9b302a74';
 /** Both releases share the modules by which the simulator recognises errors, looks behind handles and preloads. */
 const SHARED = /base[\\/](errors|util[\\/]public-api-facade|util[\\/]lazy-import)\.ts$/;
 

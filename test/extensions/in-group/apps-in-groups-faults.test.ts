@@ -3,8 +3,9 @@ import { expect, jest, test } from '@jest/globals';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/extensions/groups/api/group-handle.ts';
 import { defineMarks, save, withGossip, type Agent } from '../../../src/index.ts';
-import { SECOND, versionOf } from '../../support/version.ts';
 import { Timed, type Device } from '../groups/support/timed.ts';
+import { messageKey } from '../../../src/extensions/groups/messages/blocks.ts';
+import { floorKey } from '../../../src/extensions/groups/messages/message-log.ts';
 
 /** Runs a list whose state depends on the order of its calls. */
 async function listAt(world: Timed, { node, trip }: Device, hasSnapshot = false) {
@@ -261,17 +262,20 @@ test('after a restart an object is back without any member, and an agent gets on
 test('a newcomer whose only neighbour has evicted calls is incomplete until a member fills the gap', async () => {
   const world = new Timed(2);
   const [ann] = await world.group('Ann');
-  const old = await world.device('Old', {}, (await versionOf(SECOND, 'node/node')).startNode);
-  await old.join(ann);
+  const old = await (await world.device('Old')).join(ann);
   const atAnn = await listAt(world, ann);
-  await old.stop();
-  await old.start();
-  await world.until(old.trip.close());
-  await old.open({ retention: { messages: 3 } });
   const items = Array.from({ length: 10 }, (_, i) => `item ${i}`);
   for (const item of items) await atAnn.add(item);
   await world.settle();
   await ann.stop();
+  // 0.2 saved its log so, since its retention counted the calls of apps, too.
+  const evicting = (implementationOf(old.trip) as GroupHandle).shell.command(({ event }) => {
+    for (let number = 1; number <= 7; number += 1) event.save(messageKey(ann.id, number), undefined);
+    event.save(floorKey(ann.id), 7);
+  });
+  await world.until(evicting);
+  await old.stop();
+  await old.start();
 
   const cat = await (await world.device('Cat')).join(old);
   const atCat = await listAt(world, cat);

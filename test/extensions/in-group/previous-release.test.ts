@@ -1,15 +1,16 @@
-/** Held edits, handed-back changes and the index of documents, beside release 0.9 and under protocol v2. */
+/** Held edits, handed-back changes and the index of documents, beside release 0.12 and under protocol v2. */
 import { expect, test } from '@jest/globals';
 import { openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
-import { NINTH, versionOf } from '../../support/version.ts';
+import { PREVIOUS, versionOf } from '../../support/version.ts';
 import { Family } from '../groups/invites/personal/family.ts';
 import { notesAt } from '../groups/support/notes.ts';
+import { previousStartNode } from '../groups/support/previous-release.ts';
 import { Timed } from '../groups/support/timed.ts';
 
-const { withGossip } = await versionOf(NINTH);
-const { startNode } = await versionOf(NINTH, 'node/node');
+const { withGossip } = await versionOf(PREVIOUS);
+const startNode = await previousStartNode();
 
-/** The relay and Ann run 0.9. She is away, and Bob is online. */
+/** The relay and Ann run 0.12. She is away, and Bob is online. */
 async function mixedFamily() {
   const family = await Family.start({}, startNode);
   const ann = await (await family.storage({ name: 'Ann' }, startNode)).open();
@@ -19,7 +20,7 @@ async function mixedFamily() {
   return { family, ann, bob, notesOfAnn: () => notesAt(family, ann, withGossip) };
 }
 
-test('a member on 0.9 gets the text that a leaver was holding', async () => {
+test('a member on 0.12 gets the text that a leaver was holding', async () => {
   const { family, bob, ann, notesOfAnn } = await mixedFamily();
   const notes = await notesAt(family, bob);
   await notes.type('Pick up Cat');
@@ -29,7 +30,7 @@ test('a member on 0.9 gets the text that a leaver was holding', async () => {
   expect((await ann.visit(notesOfAnn)).data.note).toBe('Pick up Cat');
 });
 
-test('a removal by a member on 0.9 hands a change back', async () => {
+test('a removal by a member on 0.12 hands a change back', async () => {
   const { family, bob, ann } = await mixedFamily();
   await bob.leave();
   await family.relay.stop();
@@ -42,7 +43,7 @@ test('a removal by a member on 0.9 hands a change back', async () => {
   expect(events.filter(({ name }) => name === 'call-rejected')).toMatchObject([{ reason: 'revoked', count: 1 }]);
 });
 
-test('a listed document leaves a member on 0.9 caught up, and reaches a newcomer whom she invites', async () => {
+test('a listed document leaves a member on 0.12 caught up, and reaches a newcomer whom she invites', async () => {
   const { family, bob, ann, notesOfAnn } = await mixedFamily();
   const rules = openDoc(bob.board, 'rules');
   rules.getText().insert(0, 'No dogs.');

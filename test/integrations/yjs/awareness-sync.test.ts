@@ -190,25 +190,6 @@ describe('cursors', () => {
     await sees(atBob, { at: 1 });
   });
 
-  test('a member with version 0.1.0, whose clocks begin at 0, is seen again with its first move, too', async () => {
-    const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
-    const atBob = open(bob);
-    const awareness = new Awareness(new Y.Doc());
-    awarenesses.push(awareness);
-    const { clientID, meta } = awareness;
-    const tell = async (clock: number, state: unknown): Promise<void> => {
-      meta.set(clientID, { clock, lastUpdated: 0 });
-      const data = encodeAwarenessUpdate(awareness, [clientID], new Map([[clientID, state as object]]));
-      await (implementationOf(ann) as GroupHandle).command((core) => core.sendEphemeral('see/doc/notes', data));
-    };
-    await tell(30, { at: 30 });
-    await sees(atBob, { at: 30 });
-    await tell(31, null);
-    await sees(atBob);
-    await tell(1, { at: 1 });
-    await sees(atBob, { at: 1 });
-  });
-
   test('a late farewell of the old document does not take away the cursor in the new one', async () => {
     const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
     const atBob = open(bob);

@@ -9,10 +9,10 @@ import { MessageRouter } from '../../../src/network/peers/wire/message-router.ts
 import { RECEIPT } from '../../../src/runtime/broadcast/receipt-records.ts';
 import { Friends, history, people } from '../../extensions/groups/support/friends.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { SECOND, versionOf } from '../../support/version.ts';
+import { PREVIOUS, versionOf } from '../../support/version.ts';
 
-const { createIdentity } = await versionOf(SECOND);
-const { startNode } = await versionOf(SECOND, 'node/node');
+const { createIdentity } = await versionOf(PREVIOUS);
+const { startNode } = await versionOf(PREVIOUS, 'node/node');
 const oldNodes: HearsayNode[] = [];
 afterEach(async () => {
   delete primitives().ed25519Preverify;
@@ -22,17 +22,13 @@ afterEach(async () => {
 
 /** One group whose clock only moves in {@link Trip.pass}. */
 class Trip {
-  readonly #friends: Friends;
+  readonly #friends = new Friends();
   readonly #clock = new ManualClock(Date.now());
   readonly groups: Group<string>[] = [];
 
-  constructor(groupProtocol?: 2) {
-    this.#friends = new Friends(groupProtocol);
-  }
-
-  async add(version: 'current' | typeof SECOND): Promise<Group<string>> {
+  async add(version: 'current' | typeof PREVIOUS): Promise<Group<string>> {
     const [name, clock, [first]] = [`n${this.groups.length}`, this.#clock, this.groups];
-    const node = version === SECOND ? await this.#oldNode(name) : await this.#friends.node(name, { clock });
+    const node = version === PREVIOUS ? await this.#oldNode(name) : await this.#friends.node(name, { clock });
     const group = await (first === undefined ? node.group<string>('trip') : node.accept<string>(await first.invite()));
     this.groups.push(group);
     for (const each of this.groups) await people(each, ({ length }) => length === this.groups.length);
@@ -76,17 +72,16 @@ test('1,000 messages sent in one turn reach all members in order while the clock
 });
 
 test.each([
-  ['current', SECOND, 'current', SECOND],
-  [SECOND, 'current', SECOND, 'current'],
+  ['current', PREVIOUS, 'current', PREVIOUS],
+  [PREVIOUS, 'current', PREVIOUS, 'current'],
 ] as const)('members on %s, %s, %s and %s get every message, and every author all receipts', async (...versions) => {
-  const trip = new Trip(2);
+  const trip = new Trip();
   for (const version of versions) await trip.add(version);
   // Lone messages, a run in one frame, and more than an Ack covers.
   for (const count of [1, 1, 5, 200, 200]) {
     for (const [i, group] of trip.groups.entries())
       await Promise.all(Array.from({ length: count }, (_, n) => group.send(`${n} of ${count} by ${i}`)));
-    // A node of 9ff840f sends at most 256 messages of a turn live. Anti-entropy brings the rest.
-    await trip.pass(count < 200 ? 3 : 30);
+    await trip.pass(3);
     for (const group of trip.groups) {
       expect(textsOf(group)).toEqual(textsOf(trip.groups[0]!));
       const reached = group.history.filter(({ from }) => from.me).map(({ reached = [] }) => reached.length);

@@ -7,7 +7,7 @@ import { roleAt } from './steps/roles.ts';
 import { about, at, mayStall } from './views.ts';
 import type { World } from './world.ts';
 
-/** For each call, the devices of this release whose apps have shown it under protocol v3. */
+/** For each call, the devices whose apps have shown it under protocol v3. */
 const holders = new WeakMap<Said, Set<Device>>();
 /** The people who have seen themselves without the right to invite, in each group. */
 const restricted = new WeakMap<GroupModel, Set<string>>();
@@ -18,18 +18,16 @@ function note(world: World, open: Open): void {
   restricted.set(groupModel, people);
   if (roleAt(open) === 'reader' || (roleAt(open) === 'member' && group.inviters === 'admins'))
     people.add(device.person);
-  if (!open.isMember || !open.hasRoles || device.traits.isEarlier === true) return;
+  if (!open.isMember || !open.hasRoles) return;
   for (const said of open.running!.list().map((token) => world.model.said.get(token)!))
     if (said.by !== device && said.hasRoles) holders.set(said, (holders.get(said) ?? new Set<Device>()).add(device));
 }
 
 /** Whether no event excuses its loss: it falls into none of the gaps that docs/reference/membership.md lists. */
-function isPromised({ model, devices }: World, said: Said, holder: Device): boolean {
+function isPromised({ model }: World, said: Said, holder: Device): boolean {
   const { by, groupModel } = said;
   const barred = restricted.get(groupModel)!;
   if (groupModel.revoked.has(by.person) || barred.has(by.person) || barred.has(holder.person)) return false;
-  const isLater = devices.some((one) => one !== by && one.person === by.person);
-  if (isLater && devices.some(({ traits }) => traits.isEarlier)) return false;
   if (groupModel.contestedEpochs.size > 0 || model.wasPutBack(by) || by.isRestored || holder.wasFull) return false;
   // A removal still revokes the admissions that it has not seen, with all that these people wrote or held.
   const above = [...model.lineOf(by, groupModel)].filter(({ person }) => person !== by.person);

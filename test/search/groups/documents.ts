@@ -1,12 +1,12 @@
 /** Yjs documents that devices open, change and close in their groups, and the checker of their content. */
 import type * as Y from 'yjs';
-import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import type { Checker } from './checkers.ts';
 import type { Open } from './device.ts';
 import { machine } from '../machine/machine.ts';
 import type { Said } from './model.ts';
 import { about, at, differences, mayStall, membersByGroup } from './views.ts';
 import type { World } from './world.ts';
+import { releaseOf } from './release-of.ts';
 
 export const DOCUMENT_NAMES = ['list', 'plan'] as const;
 
@@ -14,7 +14,7 @@ export const DOCUMENT_NAMES = ['list', 'plan'] as const;
 export function documentIn({ model }: World, open: Open, name: string): Y.Doc {
   const known = open.documents.get(name);
   if (known !== undefined) return known;
-  const doc = openDoc(open.handle, name);
+  const doc = releaseOf(open.device).openDoc(open.handle, name);
   // Yjs draws it from a source that the machine cannot replace.
   doc.clientID = machine.random.below(2 ** 30);
   doc.getArray().observe(() => tokensIn(doc).forEach((token) => model.read(open.device, token, 'a document')));

@@ -75,8 +75,7 @@ const MIN_STEPS = 50;
 /** One history in nine runs an app in its groups, so that such apps meet every theme. */
 const hasGroupApps = (seed: number): boolean => seed % 9 === 4 || formOf(seed) !== undefined || hasUnseenRemovals(seed);
 /** One history in seven has Yjs documents, and nodes whose apps open no group. */
-const hasDocuments = (seed: number): boolean =>
-  seed % 7 === 4 && formOf(seed) === undefined && !hasEarlierRelease(seed);
+const hasDocuments = (seed: number): boolean => seed % 7 === 4 && formOf(seed) === undefined;
 /** From seed 800000000 on, all name a keeper that is nobody's friend, and some links wait for their inviter. */
 const isOfWebApp = (seed: number): boolean => seed >= 800_000_000 && seed < FIRST_FORM_SEED;
 const PEOPLE = ['Ann', 'Bob', 'Cat', 'Dan'];
@@ -333,7 +332,7 @@ function* opening(picker: Picker, theme: Theme): Iterable<Step> {
   if (hasRelay) yield ['add', { device: 'Ray', isKeeper: true, isForAnybody: true }];
   const [isSmall, isFriendly, keepsNothing] = [picker.oneIn(5), !picker.oneIn(4), !picker.oneIn(4)];
   const isMixed = hasEarlierRelease(picker.world.seed);
-  if (!isMixed && ('publish' in theme.favours || picker.oneIn(8))) yield ['runTips', SETTLING.runTips.draw(picker)!];
+  if ('publish' in theme.favours || picker.oneIn(8)) yield ['runTips', SETTLING.runTips.draw(picker)!];
   for (const device of people) {
     const limit = isSmall && picker.oneIn(2) ? picker.pick([{ keep: 3 }, { keep: 8 }, { latest: 3 }]) : {};
     const isEarlier = isMixed && (device === people[picker.world.seed % people.length] || picker.oneIn(4));

@@ -1,12 +1,12 @@
-/** Histories with removals that have not seen all entries of an app, also beside members of release 0.4. */
+/** Histories with removals that have not seen all entries of an app, also beside members of release 0.12. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { firstOrFurther } from '../../support/nightly.ts';
-import { FOURTH } from '../../support/version.ts';
+import { PREVIOUS } from '../../support/version.ts';
 import { ROOT } from './expect-to-hold.ts';
 import { Pool } from '../pool.ts';
 
 let pool: Pool;
-beforeAll(async () => void (pool = await Pool.open(ROOT, undefined, FOURTH)));
+beforeAll(async () => void (pool = await Pool.open(ROOT, undefined, PREVIOUS)));
 afterAll(() => pool.close());
 
 test.each(firstOrFurther([600_100_001, 600_100_002, 600_100_005, 641_100_100]))(
@@ -18,7 +18,7 @@ test.each(firstOrFurther([600_100_001, 600_100_002, 600_100_005, 641_100_100]))(
 );
 
 test.each(firstOrFurther([700_100_001, 700_100_002, 700_100_005, 741_100_011]))(
-  'members of release 0.4 converge in history %i',
+  'members of release 0.12 converge in history %i',
   async (seed) => {
     const { violation, steps } = await pool.run({ seed });
     expect(violation).toBeUndefined();

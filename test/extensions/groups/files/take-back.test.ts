@@ -1,4 +1,6 @@
 /** The files of a message that was taken back leave all disks, unless something else needs them. */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import * as today from '../../../../src/index.ts';
 import type { HearsayNode } from '../../../../src/index.ts';
@@ -180,4 +182,23 @@ test("a document that gets another group's attachment raises not-saved", async (
     name: 'not-saved',
     reason: expect.stringContaining('view.jpg'),
   });
+});
+
+test('a file that 0.2 left on disk after its take-back goes at the next start, although the app shows only the latest', async () => {
+  const devices = new Devices();
+  const old = foundingUnder(2, await devices.start('ann'));
+  const before: Trip = await old.group('trip');
+  const wrong = await before.attach(photo(1));
+  await before.send([wrong]);
+  const [folder, copy] = [join(devices.dirOf('ann'), 'files'), devices.dirOf('copy')];
+  cpSync(folder, copy, { recursive: true });
+  await before.takeBack(before.history[0]!.id);
+  await before.send([]);
+  await old.close();
+  cpSync(copy, folder, { recursive: true });
+  expect(devices.has('ann', wrong)).toEqual([true]);
+  const ann = await devices.start('ann');
+  await expect((await ann.group('trip', { latest: 1 })).file(wrong).blob()).rejects.toMatchObject(GONE);
+  await ann.close();
+  expect(devices.has('ann', wrong)).toEqual([false]);
 });

@@ -4,11 +4,7 @@ import * as z from 'zod';
 import { History } from '../../../../src/extensions/groups/history/history.ts';
 import { DETACHED_MESSAGES } from '../../../../src/extensions/groups/messages/erasure/detached-content-format.ts';
 import type { Entry } from '../../../../src/extensions/groups/messages/message-log.ts';
-import {
-  COUNTED_MESSAGES,
-  TIMED_MESSAGES,
-  type MessageCodec,
-} from '../../../../src/extensions/groups/messages/wire-format-codecs.ts';
+import { COUNTED_MESSAGES, type MessageCodec } from '../../../../src/extensions/groups/messages/wire-format-codecs.ts';
 import { DenseData } from '../../../../src/marks/dense-data.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { next } from '../../../support/nodes.ts';
@@ -36,7 +32,6 @@ function historyOf(...entries: readonly Entry[]): { history: History<unknown>; e
 }
 
 test.each([
-  { version: 1, codec: TIMED_MESSAGES },
   { version: 2, codec: COUNTED_MESSAGES },
   { version: 3, codec: DETACHED_MESSAGES },
 ])('an own and a received entry of protocol v$version decode dense data on demand', ({ codec }) => {

@@ -1,7 +1,8 @@
 /** Read marks, receipts, mutes and take-backs belong to a person, on all devices. */
 import { expect, test } from '@jest/globals';
-import { SECOND, versionOf } from '../../../support/version.ts';
 import { Timed } from '../support/timed.ts';
+import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
+import type { GroupHandle } from '../../../../src/extensions/groups/api/group-handle.ts';
 
 test('a message that arrives late is unread, although it sorts before the last one read', async () => {
   const world = new Timed();
@@ -27,16 +28,15 @@ test('unread counts from the moment of joining, and survives a restart', async (
   expect((await bob.start()).unread).toEqual(['after']);
 });
 
-test('the read position that 9ff840f saved becomes marks by author', async () => {
+test('the read position that 0.2 saved becomes marks by author', async () => {
   const world = new Timed(2);
-  const [ann] = await world.group('Ann');
-  const old = await (await world.device('Bob', {}, (await versionOf(SECOND, 'node/node')).startNode)).join(ann);
-  for (const text of ['one', 'two']) await ann.say(text);
-  await old.trip.markRead();
-  await ann.say('three');
-  await old.stop();
-  const updated = await world.device('Bob', { identity: old.identity, store: old.store });
-  expect(updated.unread).toEqual(['three']);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  for (const text of ['one', 'two', 'three']) await ann.say(text);
+  const { shell } = implementationOf(bob.trip) as GroupHandle;
+  const read = [shell.core.log.get(ann.id, 2)!.order, bob.trip.history[1]!.id];
+  await world.until(shell.command((core) => core.save({ marks: undefined, read })));
+  await bob.crash();
+  expect((await bob.start()).unread).toEqual(['three']);
 });
 
 test('a new device knows what is read, and later marks reach a device that was off', async () => {

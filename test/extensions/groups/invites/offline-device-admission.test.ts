@@ -13,9 +13,9 @@ const [laptop, phone, spare, next] = Array.from({ length: 4 }, () => createIdent
   Identity,
 ];
 const group = { creator: laptop.id, secret: new Uint8Array(32).fill(1), rules: 2 };
-const withPhone = admitOffline([], group, laptop, phone, 'Ann', 0);
-const inFile = admitOffline(withPhone, group, laptop, spare, 'backup', 0);
-const restored = admitOffline(inFile, group, spare, next, 'Ann', 0);
+const withPhone = admitOffline([], group, laptop, phone, 'Ann');
+const inFile = admitOffline(withPhone, group, laptop, spare, 'backup');
+const restored = admitOffline(inFile, group, spare, next, 'Ann');
 
 /** The phone removes the laptop, and has never seen the file. */
 function afterRemoval(unseen: readonly string[]): readonly Uint8Array[] {

@@ -58,9 +58,9 @@ describe('keys', () => {
   const hash = shortHash(secret(2));
 
   test('members read what is sealed, for its use only, and nobody else does', () => {
-    const [ring, stranger] = [new Keyring(secret(1)), new Keyring(secret(9))];
+    const [ring, stranger] = [new Keyring(secret(1), 2), new Keyring(secret(9), 2)];
     const sealed = ring.seal('said', text('a present for Eve'))!;
-    expect(new Keyring(secret(1)).open('said', sealed)).toEqual(expect.objectContaining({ length: 17 }));
+    expect(new Keyring(secret(1), 2).open('said', sealed)).toEqual(expect.objectContaining({ length: 17 }));
     expect([
       ring.open('now', sealed),
       ring.open('sync', sealed),
@@ -70,7 +70,7 @@ describe('keys', () => {
   });
 
   test('after a removal, only members with its secret can read, and a member without it does not use the old key', () => {
-    const [member, late, removed] = [new Keyring(secret(1)), new Keyring(secret(1)), new Keyring(secret(1))];
+    const [member, late, removed] = [new Keyring(secret(1), 2), new Keyring(secret(1), 2), new Keyring(secret(1), 2)];
     expect([member.add(secret(2)), member.add(secret(2)), member.add(new Uint8Array(5))]).toEqual([true, false, false]);
     for (const ring of [member, late]) ring.use([hash]);
     const sealed = member.seal('said', text('she is gone'))!;

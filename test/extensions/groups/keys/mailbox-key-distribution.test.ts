@@ -15,7 +15,7 @@ const SECRET = new Uint8Array(32).fill(1);
 const BY_BOB = new Uint8Array(200).fill(0xbb);
 
 function annsMail(statementBytes: number, saved: ReadonlyMap<string, unknown> = new Map()) {
-  const ring = new Keyring(new Uint8Array(32));
+  const ring = new Keyring(new Uint8Array(32), 2);
   ring.add(SECRET);
   const members = {
     members: new Map([ANN, BOB].map((device) => [device, { device, isIn: true }])),
@@ -75,7 +75,7 @@ test('a writer who lacks a secret gets it once, and one who has them all gets no
   expect(posts).toEqual([0, 1, 1]);
 });
 
-test('sealed boxes that release 9ff840f saved still leave', () => {
+test('sealed boxes that release 0.2 saved still leave', () => {
   const bytes = Uint8Array.of(1, 2, 3);
   const { poster, seen } = annsMail(200, new Map([['keeper-mail', [{ atMs: 0, letters: [[BOB, bytes]], at: [] }]]]));
   poster.flush(AT_CAT);

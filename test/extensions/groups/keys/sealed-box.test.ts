@@ -2,13 +2,13 @@
 import { expect, test } from '@jest/globals';
 import { admitOffline } from '../../../../src/extensions/groups/invites/offline-device-admission.ts';
 import { CAT, Cat } from '../support/cat.ts';
-import { LaterCircle, Member, NOW } from '../support/circle.ts';
+import { CircleOfV2, Member } from '../support/circle.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** Members who know each other, and are never online together from now on. */
-function apart(...names: readonly string[]): { circle: LaterCircle; cat: Cat; members: readonly Member[] } {
-  const circle = new LaterCircle();
+function apart(...names: readonly string[]): { circle: CircleOfV2; cat: Cat; members: readonly Member[] } {
+  const circle = new CircleOfV2();
   // Each ticks as it opens the group. A creator that had saved its log before that would take itself for a backup.
   for (const name of names) circle.join(name).act((core) => core.tick());
   circle.pass(20_000);
@@ -64,7 +64,7 @@ test('a member who restarts right after getting a new secret still reads the sto
 });
 
 test('a sealed box that nobody of the group wrote changes nothing', () => {
-  const circle = new LaterCircle('Ann', 'Bob');
+  const circle = new CircleOfV2('Ann', 'Bob');
   circle.pass(20_000);
   const [ann] = circle.members as [Member];
   const before = new Map(ann.saved);
@@ -80,7 +80,7 @@ test('the sealed box is enough, although the removed one had let in many, and it
   const phone = circle.join('Ann', ann);
   mal.connect();
   for (let i = 0; i < 25; i += 1)
-    mal.act((core) => core.membership.admit(new LaterCircle('Guest').members[0]!.identity.id, false, 'x'));
+    mal.act((core) => core.membership.admit(new CircleOfV2('Guest').members[0]!.identity.id, false, 'x'));
   circle.pass(20_000);
   for (const member of [ann, phone, mal]) member.disconnect();
   cat.visit(phone, (core) => core.membership.remove([mal.identity.id]));
@@ -173,7 +173,7 @@ test('a device from a backup asks by sealed box for the secrets that came later,
   const statements = backup.get('roll') as readonly Uint8Array[];
   next.saved = new Map(backup).set(
     'roll',
-    admitOffline(statements, ann.credentials, ann.identity, next.identity, 'Ann', NOW),
+    admitOffline(statements, ann.credentials, ann.identity, next.identity, 'Ann'),
   );
   for (const key of ['letters', 'next', 'passing']) next.saved.delete(key);
   cat.visit(next, (core) => core.tick());

@@ -5,7 +5,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { concat } from '../../../../src/base/util/concat.ts';
-import { V1MembershipLog } from '../../../../src/extensions/groups/membership/v1/v1-membership-log.ts';
 import { V2MembershipLog } from '../../../../src/extensions/groups/membership/v2/v2-membership-log.ts';
 import type { MembershipLog } from '../../../../src/extensions/groups/membership/membership-log.ts';
 import { authorOf, bodyOf } from '../../../../src/extensions/groups/keys/keyring.ts';
@@ -13,6 +12,7 @@ import type { PeerId } from '../../../../src/base/ids.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { firstOrFurther } from '../../../support/nightly.ts';
+import { V1Signer, type SigningLog } from '../support/v1-signer.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 40);
 const SEED = Number(process.env['SEED'] ?? 1);
@@ -29,9 +29,9 @@ function signed(by: PeerId, body: object): Uint8Array {
 class Person {
   readonly id: PeerId;
   person: PeerId;
-  members: MembershipLog;
+  members: SigningLog;
   /** What it signed with the first rules, and heard of them. */
-  readonly before: V1MembershipLog;
+  readonly before: V1Signer;
   /** What its own node would not store. */
   readonly extra: Uint8Array[] = [];
   #clock = 0;
@@ -39,7 +39,7 @@ class Person {
   constructor(id: PeerId, rules: number) {
     this.id = id;
     this.person = id;
-    this.before = new V1MembershipLog(id, ANN);
+    this.before = new V1Signer(id, ANN);
     this.members = rules === 1 ? this.before : new V2MembershipLog(id, ANN);
   }
 
@@ -52,7 +52,7 @@ class Person {
     return inside.map(({ device, person }) => `${ALL.indexOf(device)}:${ALL.indexOf(person)}`).join(' ');
   }
 
-  say(statements: Iterable<object>, members: MembershipLog = this.members): boolean {
+  say(statements: Iterable<object>, members: SigningLog = this.members): boolean {
     let isNews = false;
     for (const one of statements) isNews = members.merge([signed(this.id, one)]) || isNews;
     return isNews;
@@ -61,12 +61,12 @@ class Person {
   /** As a node does every few seconds. */
   introduce(): boolean {
     const key = (): Uint8Array => new Uint8Array(32).fill(ALL.indexOf(this.id));
-    return this.say(this.members.introduce({ person: this.person, name: 'x' }, (this.#clock += 1), key));
+    return this.say(this.members.introduce({ person: this.person, name: 'x' }, key));
   }
 
-  letIn(other: Person, isOwn: boolean, members: MembershipLog = this.members): void {
+  letIn(other: Person, isOwn: boolean, members: SigningLog = this.members): void {
     if (members.isIn(other.id) || !members.mayAdd()) return;
-    this.say(members.admit(other.id, isOwn, 'x', (this.#clock += 1)), members);
+    this.say(members.admit(other.id, isOwn, 'x'), members);
     if (members !== this.members) return;
     other.person = isOwn ? this.person : other.id;
     other.hear(this);
@@ -74,7 +74,7 @@ class Person {
     this.hear(other);
   }
 
-  remove(other: PeerId, members: MembershipLog = this.members): void {
+  remove(other: PeerId, members: SigningLog = this.members): void {
     const hash = (): string =>
       createHash('sha256')
         .update(`${this.id} ${(this.#clock += 1)}`)
@@ -84,8 +84,10 @@ class Person {
   }
 
   /** Signs its old removals again, so that they may take the place of those that count. */
-  repeat(members: MembershipLog, upTo: number): void {
-    for (const one of [...members.signed(false).values()].filter((each) => authorOf(each) === this.id)) {
+  repeat(members: SigningLog, upTo: number): void {
+    for (const one of [...members.signed(members === this.before).values()].filter(
+      (each) => authorOf(each) === this.id,
+    )) {
       const body = bodyOf(one) as { readonly type: string };
       if (body.type === 'remove') this.extra.push(signed(this.id, { ...body, upTo }));
     }
@@ -171,7 +173,7 @@ test.each([
     expectSame(people);
     if (rules === 1 && !moves) continue;
     const [{ inside, members }] = people as [Person];
-    for (const removed of people.filter(({ id }) => isOutForGood(id, members))) {
+    for (const removed of people.filter(({ id }) => isOutForGood(id, members as MembershipLog))) {
       // It goes on with what it knew before.
       const thief = early[ALL.indexOf(removed.id)]!;
       for (let i = 0; i < 6; i += 1) {
@@ -183,7 +185,7 @@ test.each([
         else thief.letIn(new Person(whom.id, rules), false, at);
       }
       people[0]!.hear(thief);
-      people[0]!.members.merge([...thief.before.signed(false).values(), ...thief.extra]);
+      people[0]!.members.merge([...thief.before.signed(true).values(), ...thief.extra]);
     }
     meet(people);
     expectSame(people);

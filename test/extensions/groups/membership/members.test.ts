@@ -473,6 +473,6 @@ test('the key of a backup that removed itself is removed by the first device, to
   say(LAPTOP, all.add(LAPTOP, WATCH, true, 'key', true));
   say(WATCH, all.removal(WATCH, WATCH, 0));
   expect([all.toConfirm(LAPTOP), all.members.has(WATCH)]).toEqual([[WATCH], false]);
-  const news = [...atLaptop.introduce({ person: LAPTOP, name: 'Ann' }, 0, () => new Uint8Array(32))];
+  const news = [...atLaptop.introduce({ person: LAPTOP, name: 'Ann' }, () => new Uint8Array(32))];
   expect(news.at(-1)).toMatchObject({ type: 'remove', device: WATCH, upTo: 0 });
 });

@@ -1,21 +1,12 @@
-/** What members are called, also by members with the first version. */
+/** What members are called. */
 import { expect, test } from '@jest/globals';
-import { bodyOf } from '../../../../src/extensions/groups/keys/keyring.ts';
 import { Circle, type Member } from '../support/circle.ts';
 
-/** Every name in a statement that the first version reads. */
-const plainNames = ({ saved }: Member): unknown[] =>
-  (saved.get('roll') as readonly Uint8Array[])
-    .map((signed) => bodyOf(signed) as { readonly type: string; readonly name?: string })
-    .flatMap(({ type, name }) => (type === 'add' || type === 'profile' ? (name ?? []) : []));
-
-test('members see a name in full, and those with the first version a plain form of it', () => {
+test('members see a name in full, and a new one later', () => {
   const circle = new Circle('Ann', 'علی\u200cرضا', '\u{1fae9}');
   circle.pass(10_000);
-  const [ann, , bob] = circle.members as [Member, Member, Member];
+  const [ann, ali] = circle.members as [Member, Member];
   for (const { names } of circle.members) expect(names).toEqual(['Ann', 'علی\u200cرضا', '\u{1fae9}'].sort());
-  expect(plainNames(ann).sort()).toEqual(['Ann', 'علیرضا', bob.identity.id.slice(0, 8)].sort());
-  const [, ali] = circle.members as [Member, Member];
   ali.name = 'Ali';
   ali.restart();
   circle.pass(10_000);
@@ -52,5 +43,5 @@ test('two devices of one person with different names do not correct each other w
   circle.pass(10_000);
   const before = ann.saved.get('roll');
   circle.pass(30_000);
-  expect([ann.names, ann.saved.get('roll') === before]).toEqual([['Ann', 'Bob'], true]);
+  expect([ann.names, ann.saved.get('roll') === before]).toEqual([['Ann', "Bob's phone"], true]);
 });

@@ -4,7 +4,7 @@ import { refusalToAdmit } from '../../../../src/extensions/groups/membership/ref
 import { Keyring } from '../../../../src/extensions/groups/keys/keyring.ts';
 import type { Replica, SyncMessage } from '../../../../src/extensions/groups/sync/anti-entropy.ts';
 import { syncMessagesOf } from '../../../../src/extensions/groups/messages/wire-format-codecs.ts';
-import { Circle, LaterCircle, Member } from '../support/circle.ts';
+import { Circle, CircleOfV2, Member } from '../support/circle.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 type Three = [Member, Member, Member];
@@ -45,7 +45,7 @@ function share(member: Member, ...words: readonly string[]): Set<string> {
 }
 
 test('a removed member who stays in the topic learns why, and nothing that comes later', () => {
-  const circle = new LaterCircle('Ann', 'Bob', 'Mal');
+  const circle = new CircleOfV2('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = circle.members as Three;
   circle.pass(10_000);
   const heard = overhear(circle, mal);
@@ -69,7 +69,7 @@ test('a removed member who stays in the topic learns why, and nothing that comes
 });
 
 test('a stranger who has the first secret of a group learns who sits beside it, and no more', () => {
-  const circle = new LaterCircle('Ann', 'Bob', 'Cat');
+  const circle = new CircleOfV2('Ann', 'Bob', 'Cat');
   circle.pass(10_000);
   const [ann] = circle.members as Three;
   ann.say('hello');
@@ -86,8 +86,8 @@ test('a stranger who has the first secret of a group learns who sits beside it, 
 });
 
 test.each([
-  ['the first rules', Circle],
-  ['new rules', LaterCircle],
+  ['protocol v2', CircleOfV2],
+  ['protocol v3', Circle],
 ])('with %s, a removed member changes no shared data', (_rules, Group) => {
   const circle = new Group('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = circle.members as Three;
@@ -103,7 +103,7 @@ test.each([
 });
 
 test('a returning member learns of a removal before it takes shared data, which it would pass on', () => {
-  const circle = new LaterCircle('Ann', 'Bob', 'Mal');
+  const circle = new CircleOfV2('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = circle.members as Three;
   circle.pass(10_000);
   bob.disconnect();
@@ -125,7 +125,7 @@ test('a returning member learns of a removal before it takes shared data, which 
 });
 
 test('whoever leaves is heard to the end, and no longer', () => {
-  const circle = new LaterCircle('Ann', 'Bob');
+  const circle = new CircleOfV2('Ann', 'Bob');
   const [ann, bob] = circle.members as Three;
   circle.pass(10_000);
   const [list, bobs] = [share(ann), share(bob)];
@@ -143,7 +143,7 @@ test('whoever leaves is heard to the end, and no longer', () => {
 });
 
 test('a link for several people still works when one of them has left by himself', () => {
-  const circle = new LaterCircle('Ann', 'Bob');
+  const circle = new CircleOfV2('Ann', 'Bob');
   const [ann, bob] = circle.members as Three;
   bob.act((core) => core.membership.remove([bob.identity.id]));
   circle.pass(20_000);
@@ -156,7 +156,7 @@ test('a link for several people still works when one of them has left by himself
 });
 
 test('two members who have not heard of each other show who let them in, and then talk', () => {
-  const circle = new LaterCircle('Ann', 'Bob', 'Cat');
+  const circle = new CircleOfV2('Ann', 'Bob', 'Cat');
   const [ann, bob, cat] = circle.members as Three;
   circle.pass(10_000);
   const join = (name: string, by: Member): Member => {
@@ -186,7 +186,7 @@ const made = ({ saved }: Member): number =>
   (saved.get('roll') as readonly Uint8Array[]).filter((one) => Buffer.from(one).includes('replaces')).length;
 
 test('of members who are online together, one makes a new secret a month, and a wrong clock brings one more', () => {
-  const circle = new LaterCircle('Ann', 'Bob', 'Cat', 'Dan');
+  const circle = new CircleOfV2('Ann', 'Bob', 'Cat', 'Dan');
   const [ann, bob] = circle.members as Three;
   circle.pass(10_000);
   expect(made(ann)).toBe(0);
@@ -206,7 +206,7 @@ test('of members who are online together, one makes a new secret a month, and a 
 });
 
 test('if nobody has a secret any more, somebody makes another one', () => {
-  const circle = new LaterCircle('Ann', 'Bob', 'Cat', 'Mal');
+  const circle = new CircleOfV2('Ann', 'Bob', 'Cat', 'Mal');
   const [ann, bob, cat, mal] = circle.members as [...Three, Member];
   circle.pass(10_000);
   ann.disconnect();

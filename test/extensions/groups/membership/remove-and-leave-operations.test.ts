@@ -9,7 +9,6 @@ import { bodyOf } from '../../../../src/extensions/groups/keys/keyring.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../../src/base/limits.ts';
 import type { AnyLevel } from '../../../../src/store/database/abstract-level-operations.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
-import { SECOND, versionOf } from '../../../support/version.ts';
 import { Timed, type Device } from '../support/timed.ts';
 
 const secretsOf = ({ trip }: Device): string => (implementationOf(trip) as GroupHandle).shell.members.secrets.join();
@@ -22,17 +21,12 @@ const savedGroupsOf = async (device: Device): Promise<number> => {
   return names.length;
 };
 
-test.each([
-  ['this version', 3],
-  ['this version', 2],
-  [SECOND, 2],
-] as const)(
-  'a member on %s who gets the next key of a v%i group from a keeper does not hand it to the removed member',
-  async (version, groupProtocol) => {
+test.each([2, 3] as const)(
+  'a member who gets the next key of a v%i group from a keeper does not hand it to the removed member',
+  async (groupProtocol) => {
     const world = new Timed(groupProtocol);
     const [ann, mal] = await world.group('Ann', 'Mal');
-    const start = version === SECOND ? (await versionOf(SECOND, 'node/node')).startNode : undefined;
-    const bob = await (await world.device('Bob', {}, start)).join(ann);
+    const bob = await (await world.device('Bob')).join(ann);
     const keeper = await world.device('Keeper', { storeForFriends: true });
     for (const one of [ann, bob, mal]) await one.befriend(keeper);
     await world.settle();

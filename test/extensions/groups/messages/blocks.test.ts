@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { Blocks, savedMessage } from '../../../../src/extensions/groups/messages/blocks.ts';
 import { summaryWith } from '../../../../src/extensions/groups/messages/log-upload.ts';
 import { MessageLog } from '../../../../src/extensions/groups/messages/message-log.ts';
-import { LaterCircle } from '../support/circle.ts';
+import { CircleOfV2 } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';
 
 const ann = idOf(1);
@@ -94,7 +94,7 @@ test('if the newest messages of a block no longer count, the others stay', () =>
 });
 
 test('a group of an earlier version that its user leaves at once is gone', () => {
-  const member = new LaterCircle('Ann').members[0]!;
+  const member = new CircleOfV2('Ann').members[0]!;
   for (let i = 0; i < 256; i += 1) member.say(`${i}`);
   const [key = '', block] = [...member.saved].find(([name]) => startOf(name) === 'block')!;
   member.saved.delete(key);
@@ -107,7 +107,7 @@ test('a group of an earlier version that its user leaves at once is gone', () =>
 });
 
 test('older messages lie in blocks at once, and a group starts with all of them and drops the oldest', () => {
-  const circle = new LaterCircle('Ann');
+  const circle = new CircleOfV2('Ann');
   const member = circle.members[0]!;
   const texts = Array.from({ length: 600 }, (_, i) => `${i}`);
   for (const text of texts) member.say(text);

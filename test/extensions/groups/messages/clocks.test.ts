@@ -5,7 +5,7 @@ import type { GroupUpdate } from '../../../../src/extensions/groups/core/group-u
 import { EphemeralSequenceNumbers } from '../../../../src/extensions/groups/presence/ephemeral-sequence-numbers.ts';
 import { Keyring } from '../../../../src/extensions/groups/keys/keyring.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
-import { Circle, LaterCircle, Member, NOW } from '../support/circle.ts';
+import { Circle, CircleOfV2, Member, NOW } from '../support/circle.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -18,8 +18,8 @@ const seenBy = (circle: Circle): unknown[] => {
 };
 
 describe.each([
-  ['the first rules', Circle],
-  ['new rules', LaterCircle],
+  ['protocol v2', CircleOfV2],
+  ['protocol v3', Circle],
 ] as const)('with %s', (_rules, Group) => {
   describe('order', () => {
     test('a note from a year ahead stays before what its author wrote later, and moves nobody else', () => {
@@ -120,7 +120,7 @@ describe.each([
       const ring = new Keyring(circle.secret, circle.rules);
       for (const number of [NOW + YEAR_MS, NOW, NOW - HOUR_MS]) {
         const member = new Member(circle, 'Somebody', ann.identity.id);
-        const sealed = ring.seal('now', member.sign(['here', number, null]))!;
+        const sealed = ring.seal('now', member.sign(['here', number, null], 'ephemeral'))!;
         expect(ann.hear('now', sealed)).toBe(true);
       }
     });
@@ -140,7 +140,7 @@ describe.each([
       expect(new EphemeralSequenceNumbers(NOW, NOW - HOUR_MS).next(NOW - HOUR_MS)).toBeGreaterThan(NOW + MINUTE_MS - 1);
     });
 
-    test('of a device with the first version counts after its clock was set back, and recorded messages do not', () => {
+    test('of a device that lacks its saved number counts after its clock was set back, and recorded messages do not', () => {
       const shares = new EphemeralLimiter();
       const admits = (number: number, nowMs: number): boolean => shares.admits('ann', number, nowMs);
       const ahead = NOW + 5 * HOUR_MS;

@@ -3,13 +3,13 @@ import { expect, jest, test } from '@jest/globals';
 import { updatesForFiles } from '../../../../src/extensions/groups/attachments/updates-for-files.ts';
 import { appBlocksKey, closedBlocksKey } from '../../../../src/extensions/groups/core/group-storage.ts';
 import { entryContentOf } from '../../../../src/extensions/in-group/app-message-codec.ts';
-import { LaterCircle, type Member } from '../support/circle.ts';
+import { CircleOfV2, type Member } from '../support/circle.ts';
 
 const PHOTO = { file: `${'a'.repeat(64)}-5`, name: 'photo.jpg', type: 'image/jpeg', key: 'b'.repeat(43) };
 
 /** Ann writes four blocks and six more entries. @param other what she says in place of some calls, by number */
 function written(other: Readonly<Record<number, 'chat' | 'photo'>> = {}): Member {
-  const ann = new LaterCircle('Ann').members[0]!;
+  const ann = new CircleOfV2('Ann').members[0]!;
   for (let number = 1; number <= 1_030; number += 1) {
     const call = { session: '0'.repeat(12), number, count: number, mark: 'add' };
     const said = entryContentOf('list', { ...call, data: other[number] === 'photo' ? { photo: PHOTO } : number });
@@ -55,7 +55,7 @@ test('a block with chat or a file is open after a start, so the chat shows and t
 });
 
 test('a block that is made anew with chat loses the notes that it had as a block of calls', () => {
-  const ann = new LaterCircle('Ann').members[0]!;
+  const ann = new CircleOfV2('Ann').members[0]!;
   for (const keyOf of [appBlocksKey, closedBlocksKey]) ann.saved.set(keyOf(ann.creator), [0]);
   ann.restart();
   for (let i = 0; i < 256; i += 1) ann.say(i);
@@ -88,7 +88,7 @@ function call(member: Member, data: unknown, count = 1): void {
 }
 
 test.each([10, 2_000])('calls of %i bytes leave RAM with their block, and a start reads only the last', (bytes) => {
-  const ann = new LaterCircle('Ann').members[0]!;
+  const ann = new CircleOfV2('Ann').members[0]!;
   call(ann, 'x'.repeat(bytes), 512);
   call(ann, 'last');
   expect(ann.core.apps.log.entries.filter(({ isUnloaded }) => !isUnloaded)).toMatchObject([{ number: 513 }]);
@@ -113,7 +113,7 @@ test('the chat and the files of a mixed block need no read after the start', () 
 });
 
 test('a newcomer gets the entries of all authors in timestamp order, and each block is read about once', () => {
-  const [ann, bob] = new LaterCircle('Ann', 'Bob').members as [Member, Member];
+  const [ann, bob] = new CircleOfV2('Ann', 'Bob').members as [Member, Member];
   for (let turn = 0; turn < 16; turn += 1) call(turn % 2 === 0 ? ann : bob, 'x'.repeat(700), 64);
   bob.disconnect();
   expect(blocksRead(ann, () => ann.circle.join('Cat'))).toBeLessThanOrEqual(8);

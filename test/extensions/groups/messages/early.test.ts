@@ -12,7 +12,7 @@ test('a message by somebody whom we do not know yet comes again as soon as we kn
   for (const identity of [ann!, bob!, cat!])
     cores.set(
       identity.id,
-      coreOf(identity, 'a friend', { creator: ann!.id, secret }, new Map(), 0, () => secret),
+      coreOf(identity, 'a friend', { creator: ann!.id, secret, rules: 3 }, new Map(), 0, () => secret),
     );
   const shownByBob: unknown[] = [];
   const toBob: (() => void)[] = [];

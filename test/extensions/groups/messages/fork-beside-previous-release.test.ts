@@ -1,13 +1,13 @@
-/** A device repairs its fork with the help of a member that runs release 0.3. */
+/** A device repairs its fork with the help of a member that runs release 0.12. */
 import { expect, test } from '@jest/globals';
-import { THIRD, versionOf } from '../../../support/version.ts';
+import { oldDevice } from '../support/previous-release.ts';
 import { Timed } from '../support/timed.ts';
 
 const series = (prefix: string): string[] => Array.from({ length: 530 }, (_, i) => `${prefix}${i}`);
 
-test('a member of release 0.3 ends with both versions of a fork of 530 messages', async () => {
+test('a member of release 0.12 ends with both versions of a fork of 530 messages', async () => {
   const world = new Timed();
-  const ann = await world.device('Ann', {}, (await versionOf(THIRD, 'node/node')).startNode);
+  const ann = await oldDevice(world, 'Ann');
   await ann.open();
   const bob = await (await world.device('Bob')).join(ann);
   await bob.stop();

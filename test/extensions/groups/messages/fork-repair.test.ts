@@ -1,6 +1,6 @@
 /** A node runs on an old copy of its data, and cannot tell. */
 import { expect, test } from '@jest/globals';
-import { LaterCircle, type Member } from '../support/circle.ts';
+import { CircleOfV2, type Member } from '../support/circle.ts';
 import { Timed, type Device } from '../support/timed.ts';
 
 /** Bob writes `lost`, goes back to a copy from before, and writes `again` while nobody is online. */
@@ -78,7 +78,7 @@ test('a take-back by another device hides only the version that it had', async (
 });
 
 test("a number that is reused between a member's hello and its delta is repaired", () => {
-  const circle = new LaterCircle('Ann', 'Bob');
+  const circle = new CircleOfV2('Ann', 'Bob');
   const [ann, bob] = circle.members as [Member, Member];
   ann.say('a');
   const copy = new Map(ann.saved);

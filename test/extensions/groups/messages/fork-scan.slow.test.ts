@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { forkedIdOf, forkOrigin } from '../../../../src/extensions/groups/messages/duplicate-messages.ts';
 import type { MessageLog } from '../../../../src/extensions/groups/messages/message-log.ts';
 import { entryContentOf } from '../../../../src/extensions/in-group/app-message-codec.ts';
-import { LaterCircle, type Member } from '../support/circle.ts';
+import { CircleOfV2, type Member } from '../support/circle.ts';
 
 const series = (prefix: string, length: number): string[] => Array.from({ length }, (_, i) => `${prefix}${i}`);
 
@@ -31,7 +31,7 @@ function shown(member: Member): string[] {
 
 /** Ann writes `lost`, goes back to a copy from before, and writes `again` offline. */
 function forked(lost: readonly string[], again: readonly string[], write = say) {
-  const circle = new LaterCircle('Ann', 'Bob', 'Cat');
+  const circle = new CircleOfV2('Ann', 'Bob', 'Cat');
   const [ann, bob, cat] = circle.members as [Member, Member, Member];
   cat.disconnect();
   write(ann, COMMON);
@@ -108,7 +108,7 @@ test('a device that goes back to the same copy a second time loses nothing', () 
   expectAll([ann, bob], ...versions);
 });
 
-test('a neighbour that never answers, as in release 0.1, does not stop the repair', () => {
+test('a neighbour that never answers does not stop the repair', () => {
   const [lost, again] = [series('a', 520), series('b', 520)];
   const { circle, ann, bob, cat } = forked(lost, again);
   ann.act((core) => core.sync.met(cat.identity.id));

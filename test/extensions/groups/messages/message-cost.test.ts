@@ -7,10 +7,11 @@ import { Keyring, linkTo } from '../../../../src/extensions/groups/keys/keyring.
 import { SavedValuesView } from '../../../../src/runtime/broadcast/saved-values-view.ts';
 import { Broadcast } from '../../../../src/runtime/broadcast/broadcast.ts';
 import { DurableValues } from '../../../../src/runtime/broadcast/durable-values.ts';
-import { Circle, NOW, type Member } from '../support/circle.ts';
+import { Circle, CircleOfV2, NOW, type Member } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';
 import { Timed } from '../support/timed.ts';
 import { LocalAuthor } from '../../../../src/extensions/groups/core/local-author.ts';
+import { signedMessage } from '../support/signed-messages.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 
@@ -120,20 +121,26 @@ test.each([
 ] as const)('a `$mark` with a wrong signature from $from is taken: $isTaken', ({ mark, from, isTaken }) => {
   const circle = new Circle('Ann', 'Bob', 'Cat');
   const [ann, bob, cat] = circle.members as [Member, Member, Member];
-  const bytes = bob.sign(mark === 'now' ? ['typing', circle.nowMs + 1, null] : [1, NOW, 'hi', linkTo(undefined)]);
+  const bytes =
+    mark === 'now'
+      ? bob.sign(['typing', circle.nowMs + 1, null], 'ephemeral')
+      : signedMessage(bob.identity, bob.credentials, { number: 1, at: NOW, data: 'hi' });
   bytes[40]! ^= 1;
-  const sealed = new Keyring(circle.secret).seal(mark, bytes)!;
+  const sealed = new Keyring(circle.secret, circle.rules).seal(mark, bytes)!;
   const { id } = (from === 'a relay' ? cat : bob).identity;
   const { updates: news } = ann.core.during(circle.nowMs, () => ann.core.broadcasts.receive(mark, sealed, id));
   expect(news.length > 0).toBe(isTaken);
 });
 
 test('a receiver hashes each message of a run once, and still notices a run that does not fit the one before', () => {
-  const circle = new Circle('Ann', 'Bob');
+  const circle = new CircleOfV2('Ann', 'Bob');
   const [ann, bob] = circle.members as [Member, Member];
-  const ring = new Keyring(circle.secret);
+  const ring = new Keyring(circle.secret, circle.rules);
   const hear = (from: number, before: Uint8Array | undefined): readonly string[] => {
-    const run = Array.from({ length: 10 }, (_, i) => (before = bob.sign([from + i, NOW, 'hi', linkTo(before)])));
+    const run = Array.from(
+      { length: 10 },
+      (_, i) => (before = bob.sign([from + i, NOW, 'hi', linkTo(before), from + i])),
+    );
     const sealed = run.map((bytes) => ring.seal('said', bytes));
     const { updates: news } = ann.core.during(NOW, () => ann.core.broadcasts.receiveBatch(sealed));
     return news.flatMap((one) => (one.type === 'event' ? one.event.name : []));

@@ -15,7 +15,7 @@ class Cluster {
   signs = 0;
   isSilent = false;
 
-  constructor(...kinds: readonly ('new' | 'old' | 'hidden')[]) {
+  constructor(...kinds: readonly ('new' | 'hidden')[]) {
     this.devices = kinds.map((kind, i) => new Device(this, idOf(i + 1), kind));
   }
 
@@ -57,7 +57,7 @@ class Device {
     if (this.isGone || !isDue) return;
     this.#tickedMs = nowMs;
     if (!this.#cluster.isSilent) this.presence.active(nowMs);
-    if (this.#kind === 'old' ? nowMs % SIGN_MS < TICK_MS : this.presence.isDue(nowMs)) this.sign();
+    if (this.presence.isDue(nowMs)) this.sign();
   }
 
   sign(): void {
@@ -68,8 +68,8 @@ class Device {
     const plan = this.presence.next(false, nowMs);
     for (const other of devices) {
       if (other === this || other.isGone) continue;
-      const isAsked = other.presence.receive(this.id, { status: null, ...(this.#kind !== 'old' && plan) }, nowMs);
-      if (isAsked && other.#kind !== 'old') other.sign();
+      const isAsked = other.presence.receive(this.id, { status: null, ...plan }, nowMs);
+      if (isAsked) other.sign();
       else if (nowMs >= other.#tickedMs + TICK_MS) other.tick(true);
     }
   }
@@ -105,8 +105,7 @@ test.each([5, 50, 100])('of %i devices, each hears at most one sign every 2 s, a
 });
 
 test.each([
-  { beside: 'one of today', others: ['new'], maxSilentMs: 15_000 },
-  { beside: 'one of the first version', others: ['old'], maxSilentMs: 15_000 },
+  { beside: 'a visible one', others: ['new'], maxSilentMs: 15_000 },
   { beside: 'another hidden one', others: ['hidden'], maxSilentMs: 65_000 },
   { beside: 'many', others: Array.from({ length: 30 }, () => 'new' as const), maxSilentMs: 70_000 },
 ] as const)('a device with slow timers stays online beside $beside', ({ others, maxSilentMs }) => {
@@ -140,21 +139,8 @@ test('a device whose link ended is asked at once, and stays online if it answers
   expect([first.sees(there), first.sees(gone)]).toEqual([true, false]);
 });
 
-test('with one member of the first version, all give signs as often as it expects, and else they do again', () => {
-  const cluster = new Cluster('old', ...Array.from({ length: 30 }, () => 'new' as const));
-  cluster.pass(120_000);
-  const [old, first] = cluster.devices as [Device, Device];
-  expect(first.silentMs).toBeLessThanOrEqual(SIGN_MS + TICK_MS);
-  old.isGone = true;
-  cluster.pass(300_000);
-  expect(first.silentMs).toBeGreaterThan(50_000);
-});
-
-test.each([
-  { others: ['new', 'hidden'], leastMs: 55_000, mostMs: 65_000 },
-  { others: ['new', 'old'], leastMs: 5_000, mostMs: 15_000 },
-] as const)('in a silent group with $others, heartbeats are up to $mostMs ms apart', ({ others, leastMs, mostMs }) => {
-  const cluster = new Cluster('new', ...others);
+test('in a silent group, heartbeats are a minute apart', () => {
+  const cluster = new Cluster('new', 'new', 'hidden');
   const [first, ...rest] = cluster.devices as [Device, ...Device[]];
   cluster.pass(60_000);
   cluster.isSilent = true;
@@ -162,8 +148,8 @@ test.each([
     cluster.pass(1_000);
     expect(rest.every((device) => device.sees(first) && first.sees(device))).toBe(true);
   }
-  expect(first.silentMs).toBeGreaterThanOrEqual(leastMs);
-  expect(first.silentMs).toBeLessThanOrEqual(mostMs);
+  expect(first.silentMs).toBeGreaterThanOrEqual(55_000);
+  expect(first.silentMs).toBeLessThanOrEqual(65_000);
 });
 
 test('in a silent group, a device whose link ended is offline within two ticks', () => {

@@ -3,7 +3,11 @@
  * long as they are linked.
  */
 import { concat } from '../../../../src/base/util/concat.ts';
-import { contextOf, type GroupCredentials } from '../../../../src/extensions/groups/keys/group-credentials.ts';
+import {
+  contextOf,
+  type GroupCredentials,
+  type SignedKind,
+} from '../../../../src/extensions/groups/keys/group-credentials.ts';
 import { GroupCore } from '../../../../src/extensions/groups/core/group-core.ts';
 import type { EventOutcome } from '../../../../src/extensions/groups/core/event-outcome.ts';
 import type { Retention } from '../../../../src/extensions/groups/messages/message-store.ts';
@@ -29,12 +33,12 @@ export class Circle {
   #line: (() => void)[] = [];
   readonly #dice: Random = seededRandom('circle');
 
-  /** Which rules the group has. */
+  /** The version of the group protocol. */
   get rules(): number {
-    return 1;
+    return 3;
   }
 
-  /** Which ones it had before, if it has moved. */
+  /** The version under which the group began, if it has moved. */
   get began(): number | undefined {
     return undefined;
   }
@@ -88,8 +92,8 @@ export class Circle {
   }
 }
 
-/** The same with the rules of new groups. */
-export class LaterCircle extends Circle {
+/** The same under group protocol v2. */
+export class CircleOfV2 extends Circle {
   override get rules(): number {
     return 2;
   }
@@ -194,8 +198,8 @@ export class Member {
   }
 
   /** Signs whatever another version may sign. */
-  sign(body: unknown): Uint8Array {
-    const context = contextOf(this.credentials);
+  sign(body: unknown, kind?: SignedKind): Uint8Array {
+    const context = contextOf(this.credentials, kind);
     return signed(this.identity.id, (bytes) => this.identity.sign(concat([context, bytes])), body);
   }
 

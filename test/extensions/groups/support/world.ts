@@ -2,7 +2,7 @@
  * A group under faults: messages get lost or come late, links break, disks fill up, and processes die in the middle of
  * a step, while members come and are removed. Everything follows from one seed.
  */
-import type { GroupCredentials } from '../../../../src/extensions/groups/keys/group-credentials.ts';
+import { NEWEST_PROTOCOL, type GroupCredentials } from '../../../../src/extensions/groups/keys/group-credentials.ts';
 import { GroupCore } from '../../../../src/extensions/groups/core/group-core.ts';
 import type { GossipMark, EventOutcome as Followed } from '../../../../src/extensions/groups/core/event-outcome.ts';
 import type { GroupUpdate } from '../../../../src/extensions/groups/core/group-update-types.ts';
@@ -297,7 +297,11 @@ class Device {
 
   #load(): void {
     const { secret, devices, nowMs, newSecret } = this.#world;
-    const credentials = { creator: devices[0]?.id ?? this.id, secret, rules: this.#world.scenario.rules };
+    const credentials = {
+      creator: devices[0]?.id ?? this.id,
+      secret,
+      rules: this.#world.scenario.rules ?? NEWEST_PROTOCOL,
+    };
     this.core = coreOf(this.#identity, this.name, credentials, new Map(this.#disk), nowMs, newSecret);
     this.#show(this.core.snapshot);
   }

@@ -385,26 +385,17 @@ describe('giving', () => {
   });
 });
 
-describe.each<[string, (sync: AntiEntropy) => void]>([
-  ['a heartbeat', (sync) => sync.speaks(ANN, SYNC_VERSION)],
-  ['a request for all summaries', (sync) => sync.received(ANN, ASK, 0)],
-])('a neighbour that announces its version late, in %s,', (_how, announce) => {
-  test('is then reported to lack a replica that its summaries left out', () => {
-    const { sync, lacking } = member({ log: new Highest(3), doc: new Highest(1) });
-    sync.met(ANN);
-    sync.received(ANN, have({ log: 3 }), 0);
-    announce(sync);
-    expect(lacking.at(-1)).toBe(true);
-  });
+test('a neighbour whose summaries leave out a replica is reported to lack it', () => {
+  const { sync, lacking } = member({ log: new Highest(3), doc: new Highest(1) });
+  sync.met(ANN);
+  expect(sync.lacks(ANN, 'doc')).toBe(false);
+  sync.received(ANN, have({ log: 3 }), 0);
+  expect([lacking.length, sync.lacks(ANN, 'doc')]).toEqual([1, true]);
+});
 
-  test('is then told which of the replicas that it asked for are still not open', () => {
-    const { sync, out } = member({ log: new Highest(3) });
-    sync.met(ANN);
-    for (const name of ['doc', 'opened']) sync.received(ANN, want(name, 1), 0);
-    sync.add('opened', new Highest(1));
-    expect(out).not.toContainEqual([ANN, have({ doc: null })]);
-    announce(sync);
-    expect(out).toContainEqual([ANN, have({ doc: null })]);
-    expect(out).not.toContainEqual([ANN, have({ opened: null })]);
-  });
+test('a neighbour that asks for a replica that is not open is told so', () => {
+  const { sync, out } = member({ log: new Highest(3) });
+  sync.met(ANN);
+  sync.received(ANN, want('doc', 1), 0);
+  expect(out).toContainEqual([ANN, have({ doc: null })]);
 });

@@ -2,12 +2,12 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Replica } from '../../../../src/extensions/groups/sync/anti-entropy.ts';
 import { createIdentity } from '../../../../src/transport/identity.ts';
-import { Circle, LaterCircle, type Member } from '../support/circle.ts';
+import { Circle, CircleOfV2, type Member } from '../support/circle.ts';
 import { Friends } from '../support/friends.ts';
 
 describe.each([
-  ['the first rules', Circle],
-  ['new rules', LaterCircle],
+  ['protocol v2', CircleOfV2],
+  ['protocol v3', Circle],
 ] as const)('with %s', (_rules, Group) => {
   test('the first message after a removal arrives at once, although it comes before the new key', () => {
     const circle = new Group('Ann', 'Bob', 'Mal');

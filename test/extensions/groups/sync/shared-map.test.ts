@@ -5,7 +5,7 @@ import { SharedMap, type MapEntry } from '../../../../src/extensions/groups/sync
 import { shortHash, signed } from '../../../../src/extensions/groups/keys/keyring.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { LaterCircle, type Member } from '../support/circle.ts';
+import { CircleOfV2, type Member } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';
 
 const put = (member: Member, values: Readonly<Record<string, unknown>>): boolean => {
@@ -55,7 +55,7 @@ class Device {
 }
 
 test('all members have the last value of each key, also those who come later, and after a restart', () => {
-  const circle = new LaterCircle('Ann', 'Bob');
+  const circle = new CircleOfV2('Ann', 'Bob');
   const [ann, bob] = circle.members as [Member, Member];
   put(ann, { tea: 'green', milk: 1 });
   put(bob, { tea: 'black', milk: null });
@@ -65,7 +65,7 @@ test('all members have the last value of each key, also those who come later, an
 });
 
 test('whoever writes what is there already tells nobody', () => {
-  const [ann, bob] = new LaterCircle('Ann', 'Bob').members as [Member, Member];
+  const [ann, bob] = new CircleOfV2('Ann', 'Bob').members as [Member, Member];
   put(ann, { tea: { hot: true, milk: 1 } });
   ann.circle.traffic = 0;
   put(bob, { tea: { milk: 1, hot: true }, sugar: null });
@@ -73,7 +73,7 @@ test('whoever writes what is there already tells nobody', () => {
 });
 
 test('what a removed member wrote ends, and nobody takes more from that member', () => {
-  const [ann, bob, mal] = new LaterCircle('Ann', 'Bob', 'Mal').members as [Member, Member, Member];
+  const [ann, bob, mal] = new CircleOfV2('Ann', 'Bob', 'Mal').members as [Member, Member, Member];
   put(mal, { tea: 'poison' });
   put(ann, { milk: 2 });
   ann.act((core) => core.membership.remove([mal.identity.id]));
@@ -84,7 +84,7 @@ test('what a removed member wrote ends, and nobody takes more from that member',
 });
 
 test('a device that runs on an old copy of its directory takes no number again', () => {
-  const [ann, bob] = new LaterCircle('Ann', 'Bob').members as [Member, Member];
+  const [ann, bob] = new CircleOfV2('Ann', 'Bob').members as [Member, Member];
   put(bob, { tea: 'green' });
   const copy = new Map(bob.saved);
   put(bob, { milk: 1 });

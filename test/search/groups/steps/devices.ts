@@ -30,7 +30,6 @@ const groupCountAt = ({ node }: Device): number => node!.groups.length + node!.m
 
 function expectStale({ model }: World, device: Device): void {
   const [{ backedUpMs, isBackupStale }, last] = [device.node!.me, backedUp.get(device)];
-  if (device.traits.isEarlier === true) return;
   if (
     backedUpMs === undefined
       ? isBackupStale

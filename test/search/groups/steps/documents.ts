@@ -1,11 +1,11 @@
 /** Steps of Yjs documents, and of groups that a node stores while its app has not opened them. */
-import { whenSaved } from '../../../../src/integrations/yjs/index.ts';
 import type { Open } from '../device.ts';
 import { changesBy, closeDocument, DOCUMENT_NAMES, documentIn, tokensIn } from '../documents.ts';
 import { about, at, membersByGroup, messagesIn, showsAll } from '../views.ts';
 import { SECOND, type World } from '../world.ts';
 import { mendAll } from './settling.ts';
 import { inGroup, onDevice, type Picker } from './step.ts';
+import { releaseOf } from '../release-of.ts';
 
 /** These steps have their own random source, so their numbers lie apart from those of the other steps. */
 const FIRST_NUMBER = 70_000;
@@ -61,7 +61,8 @@ export const DOCUMENTS = {
       const said = Object.assign(world.model.say(open, 'item', n), { document: name });
       doc.getArray().push([said.token]);
       // The members who are online get a change that cannot be saved.
-      if ((await world.try(open.device, () => whenSaved(doc))).is === 'done') said.outcome = 'done';
+      if ((await world.try(open.device, () => releaseOf(open.device).whenSaved(doc))).is === 'done')
+        said.outcome = 'done';
       if (closes) closeDocument(open, name);
       return undefined;
     },

@@ -1,10 +1,8 @@
-/** Members who only meet at a keeper find each other again after any absence, also beside nodes of release 9ff840f. */
+/** Members who only meet at a keeper find each other again after any absence. */
 import { afterEach, expect, test } from '@jest/globals';
-import * as today from '../../../../../src/index.ts';
-import type { Group, HearsayNode } from '../../../../../src/index.ts';
+import { createNode, type Group, type HearsayNode } from '../../../../../src/index.ts';
 import { ManualClock } from '../../../../support/clock.ts';
 import { befriend, newRemains, TestNetwork, type Remains } from '../../../../support/nodes.ts';
-import { SECOND, versionOf } from '../../../../support/version.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 type Name = 'Cat' | 'Ann' | 'Bob';
@@ -20,11 +18,6 @@ class Village {
   readonly #clock = new ManualClock();
   readonly #network = new TestNetwork();
   readonly #remains = new Map<Name, Remains>();
-  readonly #old: readonly Name[];
-
-  constructor(old: readonly Name[]) {
-    this.#old = old;
-  }
 
   async found(friendsOfCat: readonly Name[]): Promise<void> {
     const [cat, Ann, Bob] = [await this.#start('Cat'), await this.#start('Ann'), await this.#start('Bob')];
@@ -50,12 +43,10 @@ class Village {
   }
 
   async #start(name: Name): Promise<HearsayNode> {
-    const { createNode } = this.#old.includes(name) ? await versionOf(SECOND) : today;
     const remains = this.#remains.get(name) ?? newRemains(name);
     this.#remains.set(name, remains);
     const transports = [this.#network.memory.transport(name)];
-    const shared = this.#old.includes('Bob') && createNode === today.createNode && ({ groupProtocol: 2 } as const);
-    const node = await createNode({ ...remains, ...shared, name, transports, clock: this.#clock, direct: false });
+    const node = await createNode({ ...remains, name, transports, clock: this.#clock, direct: false });
     running.add(node);
     return node;
   }
@@ -96,17 +87,10 @@ async function expectHealed(village: Village, earlier: readonly string[]): Promi
     expect(await village.visit(name, 1, 'bye')).toEqual(expect.arrayContaining([...earlier, 'Bob1', 'Ann1', 'Bob3']));
 }
 
-test.each<{ old: readonly Name[]; friends: readonly Name[] }>([
-  { old: [], friends: ['Ann', 'Bob'] },
-  { old: [], friends: ['Ann'] },
-  { old: ['Cat'], friends: ['Ann', 'Bob'] },
-  { old: ['Cat', 'Ann'], friends: ['Ann', 'Bob'] },
-  { old: ['Cat', 'Bob'], friends: ['Ann', 'Bob'] },
-  { old: ['Ann', 'Bob'], friends: ['Ann', 'Bob'] },
-])(
-  'Bob returns 34 days after Ann made a secret, and the group is one again (friends of the keeper: $friends; on 9ff840f: $old)',
-  async ({ old, friends }) => {
-    const village = new Village(old);
+test.each<{ friends: readonly Name[] }>([{ friends: ['Ann', 'Bob'] }, { friends: ['Ann'] }])(
+  'Bob returns 34 days after Ann made a secret, and the group is one again (friends of the keeper: $friends)',
+  async ({ friends }) => {
+    const village = new Village();
     await village.found(friends);
     for (const [i, days] of [16, 16, 14, 14].entries()) await village.visit('Ann', days, `alone ${i}`);
     await village.visit('Bob', 6, 'back');
@@ -115,7 +99,7 @@ test.each<{ old: readonly Name[]; friends: readonly Name[] }>([
 );
 
 test('Ann and Bob take turns that are 100 days apart, and then the group is one again', async () => {
-  const village = new Village([]);
+  const village = new Village();
   await village.found(['Ann', 'Bob']);
   for (const turn of [1, 2])
     for (const name of ['Ann', 'Bob'] as const) await village.visit(name, 100, `${name} ${turn}`);

@@ -13,7 +13,6 @@ import type { StoreLocation } from '../../../../../src/store/database/open-datab
 import { openStore } from '../../../../../src/store/open-store.ts';
 import { befriend, next } from '../../../../support/nodes.ts';
 import { filesWith } from '../../../../support/raw-files.ts';
-import { SECOND, versionOf } from '../../../../support/version.ts';
 import { Timed, type Device } from '../../support/timed.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-redaction-'));
@@ -203,26 +202,31 @@ test('a text leaves a keeper that has since joined the group', async () => {
 });
 
 /** Real directories. Ann sends the secret, lets Cat keep it, and takes it back after a restart of both. */
-async function takeBackAt(keeperRelease: typeof current) {
+async function takeBackOnDisk() {
   const network = new current.MemoryNetwork();
   const dirs = mkdtempSync(join(root, 'devices-'));
-  const start = (name: string, { createNode } = current): Promise<HearsayNode> =>
-    createNode({ dir: join(dirs, name), name, transports: [network.transport(name)], listen: `memory://${name}` });
+  const start = (name: string): Promise<HearsayNode> =>
+    current.createNode({
+      dir: join(dirs, name),
+      name,
+      transports: [network.transport(name)],
+      listen: `memory://${name}`,
+    });
   const hasAll = (group: Group): Promise<unknown> => next(group.keepers$, ([keeper]) => keeper?.hasAll === true);
   const left = (): Promise<readonly Uint8Array[]> => {
-    // Opening the keeper's own directory would migrate it.
+    // Opening the keeper's own directory would compact it.
     const dir = mkdtempSync(join(root, 'copy-'));
     cpSync(join(dirs, 'cat'), dir, { recursive: true });
     return revealing({ dir }, { dir: join(dirs, 'ann') });
   };
-  const visit = async (release: typeof current, act: (group: Group, node: HearsayNode[]) => Promise<unknown>) => {
-    const nodes = [await start('cat', release), await start('ann'), await start('bob')];
+  const visit = async (act: (group: Group, node: HearsayNode[]) => Promise<unknown>) => {
+    const nodes = [await start('cat'), await start('ann'), await start('bob')];
     const trip = await nodes[1]!.group('trip');
     await act(trip, nodes);
     await hasAll(trip);
     for (const node of nodes) await node.close();
   };
-  await visit(keeperRelease, async (trip, [cat, ann, bob]) => {
+  await visit(async (trip, [cat, ann, bob]) => {
     const his = await bob!.accept(await trip.invite(), { as: 'trip' });
     await trip.send(SECRET);
     await next(his.history$, (messages) => messages.length === 1);
@@ -231,23 +235,16 @@ async function takeBackAt(keeperRelease: typeof current) {
   const [item] = await left();
   const ciphertext = item!.subarray(0, 48);
   expect([filesWith(dirs, SECRET), filesWith(dirs, ciphertext)]).not.toContainEqual([]);
-  await visit(keeperRelease, async (trip, [, , bob]) => {
+  await visit(async (trip, [, , bob]) => {
     const his = await bob!.group('trip');
     await hasAll(trip);
     await trip.takeBack(trip.history[0]!.id);
     await next(his.history$, (messages) => messages.length === 0);
   });
-  return { left, visit, rawFiles: () => [...filesWith(dirs, SECRET), ...filesWith(dirs, ciphertext)] };
+  return { left, rawFiles: () => [...filesWith(dirs, SECRET), ...filesWith(dirs, ciphertext)] };
 }
 
 test('a text that was taken back is in no raw file of the members or the keeper', async () => {
-  const { left, rawFiles } = await takeBackAt(current);
-  expect([rawFiles(), await left()]).toEqual([[], []]);
-});
-
-test('a keeper of release 9ff840f serves a v3 group and keeps the text, until it is updated', async () => {
-  const { left, visit, rawFiles } = await takeBackAt(await versionOf(SECOND));
-  expect(await left()).toHaveLength(1);
-  await visit(current, () => Promise.resolve());
+  const { left, rawFiles } = await takeBackOnDisk();
   expect([rawFiles(), await left()]).toEqual([[], []]);
 });

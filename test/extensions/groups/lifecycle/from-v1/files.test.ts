@@ -44,7 +44,7 @@ test('a device that left while nobody was online delivers its file after the mov
   await ann.close();
   const sent = await his.attach(photo(1));
   await his.send([sent]);
-  await his.leave({ force: true });
+  await his.leave();
   await bob.close();
   await devices.start('bob');
   await expectFile(await devices.start('ann'), sent);

@@ -1,99 +1,160 @@
-/** A group that the first version made goes on with the rules of today. */
+/** The cores of a group that has moved to v2 read the statements and messages that were signed under v1. */
 import { expect, test } from '@jest/globals';
-import { hasV1Format, UPGRADE_TEXT } from '../../../../src/extensions/groups/messages/upgrade-notice.ts';
-import { Circle, Member } from '../support/circle.ts';
+import { concat } from '../../../../../src/base/util/concat.ts';
+import { contextOf } from '../../../../../src/extensions/groups/keys/group-credentials.ts';
+import { shortHash, signed } from '../../../../../src/extensions/groups/keys/keyring.ts';
+import { V2MembershipLog } from '../../../../../src/extensions/groups/membership/v2/v2-membership-log.ts';
+import { messageKey } from '../../../../../src/extensions/groups/messages/blocks.ts';
+import { isUpgradeNotice, UPGRADE_TEXT } from '../../../../../src/extensions/groups/messages/upgrade-notice.ts';
+import { CircleOfV2, Member } from '../../support/circle.ts';
+import { signedMessage } from '../../support/signed-messages.ts';
+import { V1Signer } from '../../support/v1-signer.ts';
 
-/** A group with the first rules, until it moves. */
-class OldCircle extends Circle {
-  hasMoved = false;
+/** Its members are offline, and write to one disk under v1, until they {@link move}. */
+class CircleOfV1 extends CircleOfV2 {
+  readonly disk = new Map<string, unknown>([['roll', []]]);
 
-  override get rules(): number {
-    return this.hasMoved ? 2 : 1;
+  override get began(): number {
+    return 1;
   }
 
-  override get began(): number | undefined {
-    return this.hasMoved ? 1 : undefined;
+  get statements(): readonly Uint8Array[] {
+    return this.disk.get('roll') as readonly Uint8Array[];
+  }
+
+  /** @param isOwn whether it is another device of `by` */
+  add(name: string, by?: Member, isOwn = false): Member {
+    const member = new Member(this, name, by?.creator, isOwn ? by!.person : undefined);
+    this.members.push(member);
+    if (by !== undefined) this.sign(by, (log) => log.admit(member.identity.id, isOwn, name));
+    this.sign(member, (log) => log.introduce(member));
+    return member;
+  }
+
+  sign({ identity, credentials }: Member, draft: (log: V1Signer) => Iterable<object>): void {
+    const [log, context] = [new V1Signer(identity.id, credentials.creator), contextOf({ ...credentials, rules: 1 })];
+    log.merge(this.statements);
+    for (const body of draft(log))
+      log.merge([signed(identity.id, (bytes) => identity.sign(concat([context, bytes])), body)]);
+    this.disk.set('roll', [...log.signed(true).values()]);
   }
 
   move(...members: readonly Member[]): void {
-    this.hasMoved = true;
-    for (const member of members) member.restart();
+    for (const member of members) {
+      member.saved = new Map(this.disk);
+      member.start();
+      member.connect();
+    }
     this.pass(10_000);
   }
 }
 
+const SAID = ['I am Mal', 'I am Bob', 'I am Ann', 'I am Cat'];
+const insideAt = ({ people }: Member): unknown[] =>
+  people.flatMap(({ name, isIn, inside }) => (isIn ? `${name}: ${inside.length}` : [])).sort();
+
 /** Ann has a laptop and a phone. She has let in Bob and Mal, and removed Mal. Bob has let in Cat. */
-function friends(): { circle: OldCircle; ann: Member; phone: Member; bob: Member; cat: Member; mal: Member } {
-  const circle = new OldCircle('Ann', 'Bob', 'Mal');
-  const [ann, bob, mal] = circle.members as [Member, Member, Member];
-  const phone = circle.join('Ann', ann);
-  const cat = new Member(circle, 'Cat', ann.identity.id);
-  bob.act((core) => core.membership.admit(cat.identity.id, false, 'Cat'));
-  circle.members.push(cat);
-  cat.connect();
-  circle.pass(10_000);
-  for (const member of [mal, bob, ann, cat]) {
-    circle.nowMs += 1_000;
-    member.say(`I am ${member.name}`);
+function friends() {
+  const circle = new CircleOfV1();
+  const ann = circle.add('Ann');
+  const [bob, mal, phone] = [circle.add('Bob', ann), circle.add('Mal', ann), circle.add('Ann', ann, true)];
+  const cat = circle.add('Cat', bob);
+  for (const { identity, credentials, name } of [mal, bob, ann, cat]) {
+    const at = (circle.nowMs += 5_000);
+    const message = signedMessage(identity, credentials, { number: 1, at, data: `I am ${name}` });
+    circle.disk.set(messageKey(identity.id, 1), [at, message]);
   }
-  ann.act((core) => core.membership.remove([mal.identity.id]));
-  circle.pass(10_000);
+  const secret = circle.newSecret();
+  circle.sign(ann, (log) => log.remove(new Map([[mal.identity.id, 1]]), () => shortHash(secret)));
+  circle.disk.set('secrets', [secret]);
   return { circle, ann, phone, bob, cat, mal };
 }
 
 test('everybody has the same people and the same history as before, and so has a newcomer', () => {
-  const { circle, ann, phone, bob, cat, mal } = friends();
-  mal.disconnect();
-  const before = [ann.people, ann.texts];
+  const { circle, ann, phone, bob, cat } = friends();
   circle.move(ann, phone, bob, cat);
-  for (const member of [ann, phone, bob, cat]) expect([member.people, member.texts]).toEqual(before);
   cat.say('here we are');
   const dan = circle.join('Dan');
   circle.pass(10_000);
-  const all = ['I am Mal', 'I am Bob', 'I am Ann', 'I am Cat', 'here we are'];
-  for (const member of [ann, phone, bob, cat, dan]) expect(member.texts).toEqual(all);
-  expect(dan.people).toEqual(expect.arrayContaining(before[0] as unknown[]));
+  for (const member of [ann, phone, bob, cat, dan]) {
+    member.disconnect();
+    member.start();
+    expect([insideAt(member), member.texts]).toEqual([
+      ['Ann: 2', 'Bob: 1', 'Cat: 1', 'Dan: 1'],
+      [...SAID, 'here we are'],
+    ]);
+  }
 });
 
 test('a device that has yet to update is still one of the person’s devices', () => {
-  const { circle, ann, phone, bob, cat } = friends();
-  phone.disconnect();
-  const before = ann.people;
+  const { circle, ann, bob, cat } = friends();
   circle.move(ann, bob, cat);
-  expect(bob.people).toEqual(before);
+  expect(insideAt(bob)).toEqual(['Ann: 2', 'Bob: 1', 'Cat: 1']);
 });
 
 test('now the second device can remove the first, and who was removed before stays out', () => {
   const { circle, ann, phone, bob, cat, mal } = friends();
-  circle.move(ann, phone, bob, cat, mal);
+  circle.move(ann, phone, bob, cat);
+  circle.disk.delete('secrets');
+  circle.move(mal);
   mal.say('I am still here');
   expect(phone.act((core) => core.membership.remove([ann.identity.id]))).toBe(false);
   circle.pass(10_000);
   bob.say('without the laptop');
-  const inside = phone.people.filter(({ isIn }) => isIn).flatMap((person) => person.inside);
-  expect(inside.sort()).toEqual([phone, bob, cat].map(({ identity }) => identity.id).sort());
-  expect(phone.texts).toEqual(['I am Mal', 'I am Bob', 'I am Ann', 'I am Cat', 'without the laptop']);
   for (const member of [ann, mal]) expect(member.texts).not.toContain('without the laptop');
+  phone.disconnect();
+  phone.start();
+  expect([insideAt(phone), phone.texts]).toEqual([
+    ['Ann: 1', 'Bob: 1', 'Cat: 1'],
+    [...SAID, 'without the laptop'],
+  ]);
 });
 
 test('what somebody without an update writes later stands among the messages of that time, and words stay words', () => {
   const { circle, ann, phone, bob, cat } = friends();
-  const old = new Map(cat.saved);
-  cat.disconnect();
   circle.move(ann, phone, bob);
   bob.say('here we are');
   circle.nowMs += 60_000;
-  // Cat still writes in the old group, and a member brings it here.
-  circle.hasMoved = false;
-  cat.saved = old;
-  cat.start();
-  cat.say('where are you?');
-  const entries = cat.entries.filter(({ author }) => author === cat.identity.id);
-  circle.hasMoved = true;
-  ann.act((core) => core.bring([], entries));
+  const [, first] = circle.disk.get(messageKey(cat.identity.id, 1)) as [number, Uint8Array];
+  const said = { at: circle.nowMs, number: 2, data: 'where are you?', before: first };
+  const second = signedMessage(cat.identity, cat.credentials, said);
+  const notice = signedMessage(cat.identity, cat.credentials, {
+    ...said,
+    number: 3,
+    data: UPGRADE_TEXT,
+    before: second,
+  });
+  ann.act((core) =>
+    core.bring(
+      [],
+      [second, notice].map((one) => core.protocol.messages.entryOf(one)!),
+    ),
+  );
   circle.nowMs += 60_000;
-  bob.say('This group has moved. Update hearsay.');
+  bob.say(UPGRADE_TEXT);
   for (const member of [ann, phone, bob])
-    expect(member.texts.slice(-3)).toEqual(['here we are', 'where are you?', 'This group has moved. Update hearsay.']);
-  expect(ann.entries.filter((entry) => entry.data === UPGRADE_TEXT && hasV1Format(entry))).toEqual([]);
+    expect(member.texts.slice(-4)).toEqual(['here we are', 'where are you?', UPGRADE_TEXT, UPGRADE_TEXT]);
+  const notices = ann.entries.filter((entry) => isUpgradeNotice(entry));
+  expect(notices.map(({ author }) => author)).toEqual([cat.identity.id]);
+});
+
+test('members see a name in full, which v1 signed beside a plain form of it', () => {
+  const circle = new CircleOfV1();
+  const names = ['Ann 👩\u200d💻', 'علی\u200cرضا', '\u{1fae9}'];
+  const ann = circle.add(names[0]!);
+  const [ali] = names.slice(1).map((name) => circle.add(name, ann));
+  circle.move(ali!);
+  expect(ali!.names).toEqual(names.sort());
+});
+
+test('a v1 statement that a removal under v2 cuts is dropped, also if both come at once', () => {
+  const { circle, bob, cat } = friends();
+  const eve = circle.add('Eve', cat);
+  circle.move(bob);
+  bob.act((core) => core.membership.remove([cat.identity.id]));
+  const { secrets } = bob.core.members;
+  circle.sign(cat, (log) => log.remove(new Map([[eve.identity.id, 0]]), () => 'f'.repeat(32)));
+  const log = new V2MembershipLog(bob.identity.id, bob.creator);
+  log.merge([...circle.statements, ...(bob.saved.get('roll') as readonly Uint8Array[])]);
+  expect([log.secrets, log.isIn(eve.identity.id), log.isIn(cat.identity.id)]).toEqual([secrets, true, false]);
 });

@@ -308,7 +308,7 @@ test('a device that has used up its statements upgrades, and then invites, remov
     shellOf(ann).command(({ members, membership }) => {
       for (let i = 0; members.removalsLeft > 1; i += 1) {
         const device = i.toString(16).padStart(64, 'a') as Device['id'];
-        if (members.mayAdd()) membership.publish(members.admit(device, false, 'Guest', 0));
+        if (members.mayAdd()) membership.publish(members.admit(device, false, 'Guest'));
         membership.publish(members.revoke(members.grants.find((one) => one.device === device)?.id ?? device.slice(32)));
       }
     }),

@@ -2,11 +2,11 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import {
   MAX_ADMITTED,
-  V1Roster,
   type SignedV1Statement,
   type V1Statement,
 } from '../../../../../src/extensions/groups/membership/v1/v1-roster.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';
+import { DraftingRoster } from '../../support/v1-signer.ts';
 
 const idOf = (digit: string): PeerId => digit.repeat(64) as PeerId;
 const [ANN, BOB, CAT, DAN, EVE, PHONE] = ['a', 'b', 'c', 'd', 'e', 'f'].map(idOf) as [
@@ -32,18 +32,18 @@ const profile = (by: PeerId, person: PeerId, name: string, at = 1): SignedV1Stat
   said(by, { type: 'profile', person, name, at });
 
 /** Ann made the group. */
-function rosterOf(...statements: SignedV1Statement[]): V1Roster {
-  const roster = new V1Roster(ANN);
+function rosterOf(...statements: SignedV1Statement[]): DraftingRoster {
+  const roster = new DraftingRoster(ANN);
   roster.learn(statements);
   return roster;
 }
 
 /** Removes a device as that member sees the group now. */
-function remove(roster: V1Roster, by: PeerId, device: PeerId, upTo = 5, secret = ''): SignedV1Statement {
+function remove(roster: DraftingRoster, by: PeerId, device: PeerId, upTo = 5, secret = ''): SignedV1Statement {
   return said(by, roster.removal(device, upTo, secret));
 }
 
-const inside = (roster: V1Roster): string =>
+const inside = (roster: DraftingRoster): string =>
   [...roster.members.values()]
     .filter(({ isIn }) => isIn)
     .map(({ device }) => device[0])
@@ -100,7 +100,7 @@ describe('members', () => {
   });
 
   test('a removal that crosses an invitation: whom the removed member let in meanwhile is out', () => {
-    const [ann, bob] = [rosterOf(add(ANN, BOB)), new V1Roster(ANN)];
+    const [ann, bob] = [rosterOf(add(ANN, BOB)), new DraftingRoster(ANN)];
     bob.learn(ann.statements);
     bob.learn([add(BOB, CAT)]);
     ann.learn([remove(ann, ANN, BOB)]);
@@ -197,7 +197,7 @@ test('any order of statements, in any portions, gives the same members', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), fc.infiniteStream(fc.nat()), (steps, random) => {
       const history: SignedV1Statement[] = [];
-      const roster = new V1Roster(ANN);
+      const roster = new DraftingRoster(ANN);
       for (const { by, device: whom, isOwn, isRemoval } of steps) {
         const next = isRemoval ? remove(roster, by, whom) : add(by, whom, isOwn);
         history.push(next);
@@ -208,7 +208,7 @@ test('any order of statements, in any portions, gives the same members', () => {
         .map((one) => [random.next().value, one] as const)
         .sort(([a], [b]) => a - b)
         .map(([, one]) => one);
-      const [one, two] = [new V1Roster(ANN), new V1Roster(ANN)];
+      const [one, two] = [new DraftingRoster(ANN), new DraftingRoster(ANN)];
       one.learn(history);
       const half = random.next().value % (history.length + 1);
       for (const part of [shuffled.slice(0, half), shuffled.slice(half)]) two.learn(part);
@@ -222,14 +222,4 @@ test('any order of statements, in any portions, gives the same members', () => {
     }),
     { numRuns: 300 },
   );
-});
-
-test('a statement that counted for nothing is wanted again once the members have changed', () => {
-  const [byBob, bob] = [add(BOB, CAT), add(ANN, BOB)];
-  const roster = rosterOf();
-  expect(roster.learn([byBob])).toBe(false);
-  roster.noteReceived([byBob.id]);
-  expect(roster.knows(byBob.id)).toBe(true);
-  roster.learn([bob]);
-  expect(roster.knows(byBob.id)).toBe(false);
 });

@@ -80,7 +80,6 @@ export class Device {
     this.say(
       log.introduce(
         { person: this.person, name: this.#all.get(this.person)!.name },
-        0,
         () => new Uint8Array(32),
         (device) => this.#all.get(device)?.hasAppEntries === true,
       ),

@@ -1,8 +1,9 @@
 /** A removal keeps the app entries that a remaining member had accepted. */
 import { expect, test } from '@jest/globals';
-import { FOURTH, versionOf } from '../../../../support/version.ts';
+import { PREVIOUS, versionOf } from '../../../../support/version.ts';
 import { addAt, itemsAt, listAt } from '../../support/list-app.ts';
 import { Timed, type Device } from '../../support/timed.ts';
+import { oldDevice } from '../../support/previous-release.ts';
 
 /** `author` adds an item while `remover` is off, and goes off itself. So does everybody else, until after `remove`. */
 async function unseen(world: Timed, remover: Device, author: Device, others: Device[], remove: () => Promise<unknown>) {
@@ -82,17 +83,14 @@ test('a held grant keeps the entries of a former reader, and revives none that a
   expect(await itemsAt(world, ann, bob)).toEqual([['unseen'], ['unseen']]);
 });
 
-test.each([
-  ['first', ['unseen']],
-  ['later', []],
-])('a member of release 0.4 agrees on the calls of a %s device: %j', async (which, items) => {
+test.each(['first', 'later'])('a member on 0.12 agrees on the calls of a %s device', async (which) => {
   const world = new Timed();
-  const [{ startNode }, { withGossip }] = [await versionOf(FOURTH, 'node/node'), await versionOf(FOURTH)];
+  const { withGossip } = await versionOf(PREVIOUS);
   const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
-  const dan = await (await world.device('Dan', {}, startNode)).join(ann);
+  const dan = await (await oldDevice(world, 'Dan')).join(ann);
   const author = which === 'first' ? cat : await cat.link();
   await unseen(world, ann, author, author === cat ? [dan, bob] : [dan, bob, cat], () => ann.trip.remove(cat.id));
   const atDan = await listAt(world, dan, withGossip);
-  expect([...(await itemsAt(world, ann, bob)), atDan.items]).toEqual([items, items, items]);
+  expect([...(await itemsAt(world, ann, bob)), atDan.items]).toEqual([['unseen'], ['unseen'], ['unseen']]);
   expect(dan.people).toEqual(ann.people);
 });

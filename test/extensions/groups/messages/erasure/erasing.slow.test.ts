@@ -18,14 +18,8 @@ import { Circle, Member, NOW } from '../../support/circle.ts';
 
 const SECRET = 'the key is under the mat';
 
-class RankedCircle extends Circle {
-  override get rules(): number {
-    return 3;
-  }
-}
-
 function circleOf<Names extends readonly string[]>(...names: Names): [Circle, ...{ [I in keyof Names]: Member }] {
-  const circle = new RankedCircle(...names);
+  const circle = new Circle(...names);
   circle.pass(10_000);
   return [circle, ...(circle.members as { [I in keyof Names]: Member })];
 }

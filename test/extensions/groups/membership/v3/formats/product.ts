@@ -270,7 +270,7 @@ const PRODUCT: Implementation = {
     const [group, identity, token] = [groupOf(input), identityFromSeed(bytes(input.seed)), bytes(input.token)];
     const keys = keysFrom(token, places);
     const terms = { link: bytes(tokenHash(token)), expiresMs };
-    const [body] = granting(membersOf(group, identity.id, []), keys[0]!.id, terms, 0);
+    const [body] = granting(membersOf(group, identity.id, []), keys[0]!.id, terms);
     const grant = statementBy(input, body!);
     const members = [{ id: identity.id, addresses }];
     const part = writeGroupPart({ id: idOfGroup(group), rules: 3, places, grant, isGuest: false, members });
@@ -293,14 +293,7 @@ const PRODUCT: Implementation = {
 
   async backup(input) {
     const [group, spare] = [groupOf(input), bytes(input.spare)];
-    const statements = admitOffline(
-      [],
-      group,
-      identityFromSeed(bytes(input.seed)),
-      identityFromSeed(spare),
-      'backup',
-      0,
-    );
+    const statements = admitOffline([], group, identityFromSeed(bytes(input.seed)), identityFromSeed(spare), 'backup');
     const saved = {
       groups: { [`group/${input.groupName}`]: encodePayload({ ...group, person: group.creator }) },
       [topicOf(group)]: { roll: encodePayload(statements) },
