@@ -139,6 +139,21 @@ describe('members on 0.12', () => {
     await expectAlone(world, [ann, bob, cat, dan], ['Ann', 'Bob', 'Cat', 'Dan'], ['Ann', 'Dan']);
   });
 
+  test('are still reported after an upgrade to v3, which they follow once they update', async () => {
+    const world = new Timed();
+    const [ann, bob] = await groupOfV1(world, 'Ann', 'Bob');
+    await update(world, ann);
+    await done(world, ann.trip.upgrade());
+    await ann.stop();
+    ann.events.length = 0;
+    await startAll(world, ann);
+    expect(ann.events).toMatchObject([{ name: 'not-upgraded', person: bob.id }]);
+    await bob.say('Bob');
+    await update(world, bob);
+    expect(rolesAt(bob)).toBe('Ann: owner, Bob: member');
+    await expectAlone(world, [ann, bob], ['Ann', 'Bob'], ['Bob']);
+  });
+
   test('who are no friends meet again while their common friend is away', async () => {
     const world = new Timed();
     const [ann, bob, cat] = await groupOfV1(world, 'Ann', 'Bob', 'Cat');
