@@ -27,7 +27,7 @@ export interface SavedInvite {
   readonly again?: readonly PeerId[] | undefined;
   /**
    * The grants that were removed when the invite was made, as id prefixes. It readmits no device that was removed
-   * later. Absent in invites of earlier releases and of group protocol v1.
+   * later. Absent in invites that early releases saved, and in those of group protocol v1.
    */
   readonly expelled?: readonly string[] | undefined;
   /** The inviter's grants at the time, as id prefixes. The invite ends with the last. Absent as `expelled` is. */

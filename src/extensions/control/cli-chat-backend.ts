@@ -62,10 +62,7 @@ export interface ChatGroup {
   readonly lacking$?: Observable<readonly string[]>;
 }
 
-/**
- * The options that the chat passes to `group.invite`. An option with its default value is left out, because the running
- * node may be of an earlier release, which refuses options that it does not know.
- */
+/** The options that the chat passes to `group.invite`. */
 export interface ChatInvite {
   readonly people?: number | undefined;
   readonly befriend?: false | undefined;
@@ -85,7 +82,7 @@ export type ChatChange =
   | { readonly type: 'leave'; readonly successor?: string | null | undefined }
   | RoleChange;
 
-/** The members of a group. A running node of an earlier release sends only `people`, without their roles. */
+/** The members of a group. */
 export interface ChatPeople {
   readonly people: readonly Person[];
   /**

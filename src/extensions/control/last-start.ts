@@ -25,7 +25,7 @@ export function readNameOption(dir: string): Promise<string | undefined> {
   return read(dir, 'name-option');
 }
 
-/** Empty if the last start named no keeper, or has left no whole record, as release 0.10 does. */
+/** Empty if the last start named no keeper, or has left no whole record. Releases up to 0.10 saved none. */
 export async function readKeeperOptions(dir: string): Promise<KeeperOptions> {
   try {
     const { keepers, outbox } = JSON.parse((await read(dir, 'keepers-option')) ?? '') as Record<string, unknown>;

@@ -60,7 +60,8 @@ export const AT_REMOVAL = 'at-removal';
 export const OUR_GROUP = 'group';
 
 /**
- * The path to which a new device subscribes for its {@link DeviceLinkAnswer}s.
+ * The path to which a new device subscribes for its {@link DeviceLinkAnswer}s. Only 0.12 reads the version at its
+ * end, and keeps a device without one out of v3 groups.
  * @param token the link's token, in hex
  * @param name the device's name
  */

@@ -29,7 +29,7 @@ export interface DeviceWelcome extends GroupCredentials {
   readonly person: PeerId;
   /** The user's name. */
   readonly name: string;
-  /** Blocks and configs, as in `trust-settings-sync.ts`. Release 0.2 neither sends nor reads them. */
+  /** Blocks and configs, as in `trust-settings-sync.ts`. */
   readonly trust?: unknown;
 }
 

@@ -11,9 +11,9 @@ import type { BackupGrants } from './backup/backup.ts';
 /** The key of the user's name in the device map. Most constants below are prefixes of keys in that map. */
 export const NAME = 'name';
 export const GROUP = 'group/';
-/** Groups of protocol v3 and above. Under {@link GROUP}, release 0.2 would run them as v2. */
+/** Groups of protocol v3 and above. {@link GROUP} has the others. */
 export const NEWER_GROUP = 'newer-group/';
-/** For each device: the newest group protocol version that it speaks. Release 0.2 writes none, and speaks v2. */
+/** For each device: its newest group protocol version. Only 0.12 reads it, and keeps a device without it out of v3. */
 export const SPEAKS = 'speaks/';
 export const PAL = 'pal/';
 /** Tombstones for a friend's label or, with the label '', for the friend. They override a concurrent write. */
@@ -28,7 +28,7 @@ export const GESTURE_OF = 'gesture/';
 /** Set once the map has all of them, so that a friend without one has not added the user. */
 export const HAS_GESTURES = 'has-gestures';
 export const DEVICE = 'device/';
-/** Releases up to 0.12 wrote this behind a device's name, for a device on 0.2. */
+/** A stored name of a device can end with this text, which releases up to 0.12 write. */
 const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
 /** For each device: the devices that it knows. Release 0.12 takes a device without it for outdated. */
 export const FOLLOWS = 'follows/';

@@ -88,7 +88,7 @@ export class CatchUpTracker {
     else this.#probe(subscription);
   }
 
-  /** Releases before 0.4, and objects without a log, do not say when they have sent everything. */
+  /** An object without a log does not say when it has sent everything. */
   #probe(subscription: Subscription): void {
     const { sender } = subscription;
     const before = sender.receiving.received;

@@ -18,7 +18,7 @@
  *        Number: the sequence number as an f64, then the rumor's arrival time: u32 seconds and u16 milliseconds
  *
  * Peers reuse columns. So a Cursor entry without a peer id precedes a pal's first one: its position is minus the number
- * of the last rumor before that pal got the column. Earlier releases ignore it.
+ * of the last rumor before that pal got the column.
  *
  * A checkpoint, a snapshot of the rumor table (checkpoint.ts), is saved as the body of an Offer entry for the id 0,
  * with the flag {@link IS_CHECKPOINT} in place of the hops. No rumor has that id, so a release that does not know
@@ -55,7 +55,7 @@ export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
 /** The fixed start of a Number or Cursor entry: an 8-byte header and one f64. */
 export const ENTRY_BYTES = 16;
 const NUMBER_AT = 8;
-/** Releases up to 0.9 write only the second, and skip the milliseconds after it. */
+/** Entries that releases up to 0.9 wrote have only the second, without the milliseconds after it. */
 const SECOND_BYTES = 4;
 const TIME_BYTES = SECOND_BYTES + 2;
 
@@ -151,10 +151,7 @@ export class JournalEntries {
     if (number > 0) this.cursor('', column, -number);
   }
 
-  /**
-   * Appends that the column's rumors up to `last`, which is at least 1, came from a peer without a backlog. Releases up
-   * to 0.11 read any negative cursor as the end of that peer's backlog.
-   */
+  /** Appends that the column's rumors up to `last`, which is at least 1, came from a peer without a backlog. */
   sender(peer: string, column: number, last: number): void {
     this.cursor(peer, column, -1 - last);
   }

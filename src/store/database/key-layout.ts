@@ -24,8 +24,8 @@
 /** The schema of a new database. Raise it when any key or value changes, and add a step to migrations.ts. */
 export const SCHEMA_VERSION = 7;
 /**
- * Schema 7 with the records of a keeper for anybody, which earlier releases would not serve. Only such a keeper sets
- * it, so that other nodes can go back to 0.5. The next schema is 9.
+ * Schema 7 with the records of a keeper for anybody, which a reader of schema 7 would not serve. Only such a keeper
+ * sets it. The next schema is 9.
  */
 export const KEEPER_SCHEMA = 8;
 

@@ -1,7 +1,7 @@
 /**
  * The names that the page shows. A nickname that the user gives a pal comes first: it is stored as a pal label, and
  * shared only among the user's devices. Then comes the name that the node knows. An agent exchanges names with the
- * pages of releases before 0.4, and of people who are not friends yet.
+ * pages of people who are not friends yet.
  */
 import { Buffer } from '#platform';
 import type { Subscription } from 'rxjs';

@@ -191,8 +191,7 @@ export class SecureChannel {
 
   /**
    * Sends a bulk transfer outside the frames, without copying. The caller must have encrypted the bytes, and the peer
-   * must have requested them, because not every release understands bulk transfers. Does nothing after `goaway` or once
-   * closed.
+   * must have requested them. Does nothing after `goaway` or once closed.
    * @param label a few bytes by which the peer identifies the transfer
    */
   sendBulk(label: Uint8Array, parts: readonly Uint8Array[]): void {

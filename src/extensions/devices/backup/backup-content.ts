@@ -58,16 +58,13 @@ export interface BackupContent {
   readonly saved: Readonly<Record<string, EncodedValues>>;
   readonly pals: readonly Friend[];
   readonly book: Uint8Array;
-  /** The user's own files. Backups of release 0.2 have none, and that release ignores the field. */
+  /** The user's own files. Backups of release 0.2 have none. */
   readonly files?: BackedUpFiles | undefined;
-  /** The apps, and in `blocked` the blocked devices. Release 0.2 neither writes nor reads these fields. */
+  /** The apps, and in `blocked` the blocked devices. Backups of release 0.2 have neither. */
   readonly apps?: readonly BackedUpApp[] | undefined;
   readonly blocked?: readonly PeerId[] | undefined;
   readonly forgotten?: readonly PeerId[] | undefined;
-  /**
-   * The blocks and configs that `node.me` replicates. Not in `saved`, since release 0.2 would restore them without
-   * blocking anybody, which looks like unblocking after an update.
-   */
+  /** The blocks and configs that `node.me` replicates. Backups of release 0.2 have none. */
   readonly trust?: EncodedValues | undefined;
   /** When the backup was made, in ms since 1970. Absent up to release 0.4. */
   readonly atMs?: number | undefined;
@@ -109,6 +106,7 @@ const content = z.object({
   forgotten: z.optional(z.array(z.custom<PeerId>(isPeerId))),
 }) satisfies z.ZodMiniType<BackupContent, unknown>;
 
+// Up to 0.12, a backup had only the envelopes that its content needed, so all three forms are read.
 const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_PROTOCOL)), content });
 const LOG_FORMAT = 7;
 const withNewerLogs = z.object({ dataFormat: z.literal(LOG_FORMAT), backup: withNewerGroups });

@@ -2,9 +2,9 @@
 
 /** A clock follows any count up to this: the year 10889 in milliseconds (our choice). */
 const HORIZON: number = 2 ** 48;
-/** The most that a call advances a clock beyond the horizon, and a clock of release 0.3 anywhere. */
+/** The most that a call advances a clock beyond the horizon, and the most minutes that a count has. */
 const MAX_STEP: number = 2 ** 24;
-/** 1 January 2026, UTC. Until 2057 the minutes since then are within one step, so release 0.3 follows them. */
+/** 1 January 2026, UTC. Stored calls count their minutes from it. One step lasts until 2057. */
 const EPOCH_MS = 1_767_225_600_000;
 
 export class CallClock {

@@ -33,7 +33,7 @@ interface Session {
   state: 'asking' | 'paging' | 'draining' | 'done';
   /** All pages are acknowledged, except perhaps those of calls that the exchange sends anyway. */
   isServed?: boolean;
-  /** Absent until the subscriber has sent it, which 0.3 never does. */
+  /** Absent until the subscriber has sent it. */
   round?: number;
   /** The cursor that the subscriber was last sent. */
   sent?: string;

@@ -28,7 +28,7 @@ export function changeText(rank: Rank, steps: readonly Step[]): string {
   return JSON.stringify([1, rank, steps]);
 }
 
-/** Marks each line with the version of the app's data. 0.5 skips such a line, as an outdated app must. */
+/** Marks each line with the version of the app's data. */
 export function stamped(text: string, version: number): string {
   return version === 0 ? text : text.replace(/(^|\n)\[1,/g, `$1[[1,${version}],`);
 }

@@ -36,7 +36,7 @@ import type { Rebuilt, VersionedLog } from './versioned-log.ts';
 const MAX_TAIL_BYTES = 65_536;
 /** Each rebuild meets all problems of the log again, and the session remembers only so many as reported. */
 const MAX_PROBLEMS = 256;
-/** 0.6 saved no samples, and would go on from a partial rebuild. */
+/** Tells a saved rebuild from one of 0.6, which has no samples. */
 const CACHE_FORMAT = '2 ';
 
 interface Parts {

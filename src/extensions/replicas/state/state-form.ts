@@ -29,7 +29,7 @@ export function stateForm(object: object, rules: StateRules<object>): Form {
   loadReplica().catch(() => undefined);
   return {
     schemas: new Map([[STATE_MARK, checkPart]]),
-    // 0.6 cannot read packed ids.
+    // The checkpoints that 0.6 saved have no packed ids.
     version: `${store.format} packed`,
     earlierVersion: store.format,
     intervalMs: (isAlone) => (intervalMs === 'auto' ? AUTO_INTERVAL_MS[isAlone() ? 'alone' : 'together'] : intervalMs),

@@ -28,7 +28,7 @@ export interface Refusal {
   readonly message: string;
   /** The refused value, by which a later start notices a wider schema. */
   readonly witness: string | undefined;
-  /** Whether 0.4 skipped the change anyway. */
+  /** Whether the change edits text. A position that 0.4 saved has skipped such a change. */
   readonly hasText: boolean;
 }
 

@@ -81,8 +81,8 @@ export class TagIntroducer {
   }
 
   /**
-   * Has one member of each topic told about a blind seeker. A page of release 0.11 dials only three of those whom it is
-   * told about, so it would miss its topic.
+   * Has one member of each topic told about a blind seeker. That seeker probes only a few of those whom it is
+   * told about, so it could miss its topic.
    */
   announce(blind: PeerId): void {
     if (this.#seekers.size > 0)

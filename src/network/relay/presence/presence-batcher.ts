@@ -14,7 +14,7 @@ const STATE_MS = {
   pausing: QUERY_PAUSE_MS,
   /** Half of what the relay allows. */
   idle: 10_000,
-  /** The relay cut off the first query, as those up to 0.6 do (our choice: the longest back-off of a dial). */
+  /** The relay cut off the first query, or its answer was malformed (our choice: a dial's longest back-off). */
   unsupported: 600_000,
 };
 

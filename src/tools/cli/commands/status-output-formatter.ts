@@ -25,7 +25,7 @@ export function statusLines({
   upSeconds,
   pals,
   outlook,
-  names = {},
+  names,
   kept,
   links,
   metrics,
