@@ -1,12 +1,9 @@
 /** The command changes the config of apps, and never that of a group. */
 import { expect, test } from '@jest/globals';
-import { Subject } from 'rxjs';
 import * as z from 'zod';
-import { createNode, defineMarks, poke, withGossip, type App } from '../../src/index.ts';
+import { createNode, defineMarks, withGossip, type App } from '../../src/index.ts';
 import { run } from '../tools/cli/command.ts';
 import { newDir } from '../tools/cli/processes.ts';
-import { newRemains, next, TestNetwork } from '../support/nodes.ts';
-import { FIRST, versionOf } from '../support/version.ts';
 
 const marks = defineMarks({ line: z.string() });
 const configOf = (app: App): unknown => app.peek('/x/~/gossip/config');
@@ -29,27 +26,4 @@ test('`hearsay config set` takes the only app, and a group refuses any change', 
     { name: 'notes', config: { hops: 0 } },
   ]);
   expect(configOf(app)).toMatchObject({ hops: 0 });
-});
-
-test('a group whose config was changed by the first version speaks again', async () => {
-  const network = new TestNetwork();
-  const { startNode } = await versionOf(FIRST, 'node/node');
-  const remains = newRemains('ann');
-  const before = await startNode({ ...remains, transports: [network.memory.transport('ann')] });
-  await before.group('trip');
-  const [group] = before.metrics().apps.map(({ name }) => name);
-  const answers = new Subject<unknown>();
-  const command = await before.run('command', {
-    onPoke: (_, { our }) => poke('/', our, group!, 'gossip-config', { hops: 0 }),
-    onAgent: (_, sign) => answers.next(sign),
-  });
-  const answer = next(answers);
-  await command.poke('go');
-  expect(await answer).toEqual({ type: 'poke-ack' });
-  await before.close();
-  const trip = await (await network.node('ann', {}, remains)).group<string>('trip');
-  const atBob = await (await network.node('bob')).accept<string>(await trip.invite());
-  const heard = next(atBob.messages$, ({ data }) => data === 'I can speak');
-  await trip.send('I can speak');
-  await heard;
 });

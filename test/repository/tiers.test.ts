@@ -67,13 +67,13 @@ function testsWithout(outer: ReadonlySet<string>, statements: readonly ts.Statem
 const ordinaryTestsIn = (file: ts.SourceFile): string[] => testsWithout(releaseNamesIn(file), file.statements);
 
 test('a test is ordinary unless it uses an earlier release itself, or through a helper, a hook or a table', () => {
-  const text = `import { FIRST, versionOf } from './support/version.ts';
+  const text = `import { PREVIOUS, versionOf } from './support/version.ts';
     const start = () => load();
-    function load() { return versionOf(FIRST); }
-    test('direct', () => versionOf(FIRST));
+    function load() { return versionOf(PREVIOUS); }
+    test('direct', () => versionOf(PREVIOUS));
     test('helper', () => start());
     test('plain', () => 1);
-    describe.each([FIRST])('table', (commit) => { test('row', () => commit); });
+    describe.each([PREVIOUS])('table', (commit) => { test('row', () => commit); });
     describe('hook', () => { beforeAll(start); test('after', () => 1); });
     describe('none', () => { test.each([1])('nested', () => 1); });`;
   const file = ts.createSourceFile('test/mixed.test.ts', text, ts.ScriptTarget.Latest, true);

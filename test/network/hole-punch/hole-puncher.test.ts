@@ -33,7 +33,6 @@ test.each<[string, (puncher: HolePuncher) => unknown]>([
     meet: (meeting) => holePunch(slowEndpoint, meeting),
     admits: () => true,
     stun: () => [],
-    acceptsMdnsNames: () => true,
     signal: ({ end }) => told.push(end.candidates),
     opened: () => undefined,
   });

@@ -8,8 +8,6 @@ const failingWith = (error: Error) => linkForAnyMember({ invite: () => Promise.r
 test.each([
   ['the group is full', refusalOf('full', 'trip')],
   ['the device could not withdraw the link', refusalOf('no-removals-left', 'trip')],
-  ['the group has protocol v1', refusalOf('old-rules', 'trip')],
-  ['the running node lacks the option', new HearsayError('HEARSAY_BAD_CONFIG', { field: 'request', message: '' })],
 ])('the chat falls back to a direct link if %s', async (_reason, error) => {
   expect(await failingWith(error)).toBeUndefined();
 });

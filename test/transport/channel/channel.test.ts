@@ -180,7 +180,7 @@ describe('handshake', () => {
     const [ann, bob] = await pair({ expected: bobsIdentity.id });
     expect([ann.events, bob.events]).toEqual([['ready bob'], ['ready ann']]);
     expect([ann.channel.peer, bob.channel.peer]).toEqual([bobsIdentity.id, annsIdentity.id]);
-    expect([ann.channel.version, bob.channel.version]).toEqual([2, 2]);
+    expect([ann.channel.version, bob.channel.version]).toEqual([3, 3]);
     expect(bob.channel.remoteHost).toBe('ann');
   });
 
@@ -201,16 +201,15 @@ describe('handshake', () => {
   });
 
   test.each([
-    { versions: [1], dialler: 1, answerer: 1, answer: 240 },
-    { versions: [1, 2], dialler: 2, answerer: 2, answer: 241 },
-    { versions: [1, 2, 7], dialler: 7, answerer: 2, answer: 241 },
+    { versions: [1, 2], dialler: 2, answerer: 2 },
+    { versions: [2, 3], dialler: 3, answerer: 3 },
+    { versions: [2, 3, 7], dialler: 7, answerer: 3 },
   ])(
-    'if the dialler offers the versions $versions, both sides know the newest one of the other',
-    ({ versions, dialler, answerer, answer }) => {
+    'if the dialler offers the versions $versions, the responder knows its newest, and answers with $answerer',
+    ({ versions, dialler, answerer }) => {
       const sides = [new DiallingSide(party({}), undefined, bytes(...versions)), answeringSide()] as const;
       const [heard, done] = shakeHands(...sides);
-      // The first version wants nothing but a certificate.
-      expect(heard).toHaveLength(answer);
+      expect(heard).toHaveLength(241);
       expect(done.map(({ version }) => version)).toEqual([answerer, dialler]);
     },
   );
@@ -223,7 +222,7 @@ describe('handshake', () => {
     const sides = [new DiallingSide(later(annsIdentity), undefined), new AnsweringSide(later(bobsIdentity))] as const;
     expect(shakeHands(...sides)[1]).toMatchObject([
       { peer: bobsIdentity.id, version: 7 },
-      { peer: annsIdentity.id, version: 2 },
+      { peer: annsIdentity.id, version: 3 },
     ]);
   });
 
@@ -339,10 +338,11 @@ describe('bad handshakes', () => {
     { name: 'a weak key', message: encodeHello({ id: 'test', key: undefined }, new Uint8Array(32)) },
     {
       name: 'versions that we do not speak',
-      message: bytes(2, 3, 4, ...hello.subarray(3)),
+      message: bytes(2, 4, 5, ...hello.subarray(3)),
       fault: 'wrong-version',
       answer: bytes(1),
     },
+    { name: 'only version 1', message: bytes(1, 1, ...hello.subarray(3)), fault: 'wrong-version', answer: bytes(1) },
     {
       name: 'a check of another network',
       message: encodeHello({ id: 'other', key: undefined }, new Uint8Array(32).fill(9)),
@@ -373,8 +373,8 @@ describe('bad handshakes', () => {
     const sent = dialler.hello();
     const read = readHello({ id: 'test', key: undefined }, sent);
     const noise = read.ok ? read.noise : bytes();
-    // As an attacker in between would: [1, 2] becomes [1], with a valid check.
-    const checked = bytes(1, 1, ...noise);
+    // As an attacker in between would: [2, 3] becomes [2], with a valid check.
+    const checked = bytes(1, 2, ...noise);
     const { hmacSha256, sha256 } = primitives();
     const tag = hmacSha256(
       sha256(bytes(...new TextEncoder().encode('hearsay/1 hello'), 0, ...new TextEncoder().encode('test'))),

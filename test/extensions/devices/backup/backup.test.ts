@@ -7,7 +7,6 @@ import { createIdentity, createNode } from '../../../../src/index.ts';
 import { newDir } from '../../../tools/cli/processes.ts';
 import { Friends, history, linesOf, people } from '../../groups/support/friends.ts';
 import { newRemains } from '../../../support/nodes.ts';
-import { FIRST, versionOf } from '../../../support/version.ts';
 import '../../../support/cheap-scrypt.ts';
 import { until } from '../../../support/until.ts';
 
@@ -180,20 +179,6 @@ test('a backup does not mix with the groups and friends of somebody else', async
     code: 'HEARSAY_BAD_CONFIG',
     field: 'backup',
   });
-});
-
-test('a device that the first version made can be saved, and is back from its file', async () => {
-  const { createNode: createFirst } = await versionOf(FIRST);
-  const dir = newDir();
-  const first = await createFirst({ dir, name: 'Ann', listen: false });
-  await (await first.group('notes')).send('Buy stamps');
-  await first.close();
-  const ann = await createNode({ dir, name: 'Ann', listen: false });
-  const backup = await ann.me.backup();
-  await ann.close();
-  await using next = await createNode({ dir: newDir(), listen: false, backup });
-  expect(next.groups).toEqual(['notes']);
-  expect(linesOf(await next.group<string>('notes'))).toEqual(['Ann: Buy stamps']);
 });
 
 test('a group that takes nothing now does not keep a new name from the others', async () => {

@@ -23,7 +23,7 @@ export interface Setup extends SharingOptions {
   /** Of a store's items. */
   readonly schema?: Schema;
   readonly node?: Partial<NodeOptions>;
-  /** The commit of an earlier release. */
+  /** The commit of the previous release. */
   readonly release?: string | undefined;
 }
 
@@ -96,7 +96,7 @@ export class Friend {
       this.app = app;
       app.events$.subscribe((event) => events.push(event));
     });
-    // An earlier release loads code now, which takes real time.
+    // That release loads code now, which takes real time.
     if (release !== undefined) await running;
     await this.do(running);
     return this;

@@ -1,11 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { HearsayError, save, type GossipObject } from '../../../../src/index.ts';
+import { HearsayError, save, withGossip, type GossipObject } from '../../../../src/index.ts';
 import type { CallContext, Layer } from '../../../../src/extensions/replicas/object/layer.ts';
 import { objectAgent } from '../../../../src/extensions/replicas/object/object-agent.ts';
 import { targetOf } from '../../../../src/extensions/replicas/object/options.ts';
 import { wrap } from '../../../../src/wrapper/with-gossip.ts';
 import { Timed } from '../../groups/support/timed.ts';
-import { THIRD, versionOf } from '../../../support/version.ts';
 import { pairIn, PLACES } from './pair.ts';
 import { eventsOf } from './shared.ts';
 
@@ -92,17 +91,13 @@ test('only a layer that allows `pass` sends and takes unsigned calls, which show
   expect([strict.text, events[0]?.reason]).toEqual(['', 'not-signed']);
 });
 
-test("release 0.3 forwards a layer's calls, and applies them after its update", async () => {
-  const [world, old, { startNode }] = [new Timed(), await versionOf(THIRD), await versionOf(THIRD, 'node/node')];
-  const [ann, bob, cat] = [
-    await world.device('Ann'),
-    await world.device('Bob', {}, startNode),
-    await world.device('Cat'),
-  ];
+test('a node without the layer forwards its calls, and applies them after its update', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = [await world.device('Ann'), await world.device('Bob'), await world.device('Cat')];
   for (const friend of [ann, cat]) await bob.befriend(friend);
   const [atBob, atCat] = [layered(), layered()];
   const app = await world.until(ann.node.run('app', layered().agent));
-  await world.until(bob.node.run('app', old.withGossip({ other: String }, { methods: { other: String }, hops: 2 })));
+  await world.until(bob.node.run('app', withGossip({ other: String }, { methods: { other: String }, hops: 2 })));
   await world.until(cat.node.run('app', atCat.agent));
   await world.settle();
   await world.until(app.poke('~add', 'a'));

@@ -6,7 +6,6 @@ import { RUMORS_PATH } from '../../../../src/marks/reserved-paths.ts';
 import { MessageRouter } from '../../../../src/network/peers/wire/message-router.ts';
 import { ACK } from '../../../../src/runtime/exchange/rumor-frame-format.ts';
 import { Timed } from '../../../extensions/groups/support/timed.ts';
-import { FOURTH } from '../../../support/version.ts';
 import { friends, numbered } from '../../../extensions/replicas/object/friend.ts';
 
 afterEach(() => {
@@ -38,11 +37,8 @@ async function chat() {
   return { world, ann, bob, atAnn, heard, say };
 }
 
-test.each([
-  ['each call without a link', FOURTH, 400],
-  ['the end of each run of linked calls', undefined, 3],
-])('in a catch-up, %s is verified ahead, over the bytes that decide', async (_what, release, count) => {
-  const [ann, bob] = await friends(new Timed(), { release }, {});
+test('in a catch-up, the end of each run of linked calls is verified ahead, over the bytes that decide', async () => {
+  const [ann, bob] = await friends(new Timed(), {}, {});
   await ann.add(...numbered('a', 400));
   const ahead: boolean[] = [];
   primitives().ed25519Preverify = (...signed) => {
@@ -51,7 +47,7 @@ test.each([
   };
   await bob.befriend(ann);
   expect(bob.items).toEqual(ann.items);
-  expect(ahead).toEqual(Array(count).fill(true));
+  expect(ahead).toEqual([true, true, true]);
 });
 
 test('only a signed message waits, and no later one overtakes it', async () => {

@@ -1,10 +1,10 @@
-/** Friends on release 0.9 at the edges of a friendship. */
+/** Friends on the previous release at the edges of a friendship. */
 import { expect, test } from '@jest/globals';
 import { EventEmitter } from 'node:events';
 import * as current from '../../../src/index.ts';
 import { newRemains } from '../../support/nodes.ts';
 import { until } from '../../support/until.ts';
-import { NINTH, versionOf } from '../../support/version.ts';
+import { PREVIOUS, versionOf } from '../../support/version.ts';
 
 async function chatter(name: string, library: typeof current) {
   const { store, identity } = newRemains(name);
@@ -15,8 +15,8 @@ async function chatter(name: string, library: typeof current) {
   return { node, app, got };
 }
 
-test.each(['sender', 'receiver'])('a skip after an unblock works if the %s is on 0.9', async (old) => {
-  const earlier = await versionOf(NINTH);
+test.each(['sender', 'receiver'])('a skip after an unblock works if the %s runs the previous release', async (old) => {
+  const earlier = await versionOf(PREVIOUS);
   const ann = await chatter('ann', old === 'sender' ? earlier : current);
   const bob = await chatter('bob', old === 'sender' ? current : earlier);
   try {

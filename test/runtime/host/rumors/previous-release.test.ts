@@ -1,4 +1,4 @@
-/** Order and losses beside release 0.8, over real sockets and disks. */
+/** Order and losses beside the previous release, over real sockets and disks. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -6,7 +6,7 @@ import * as today from '../../../../src/index.ts';
 import { closedLater } from '../../../extensions/keepers/server/open/earlier-clients.ts';
 import { newDir } from '../../../store/keeper/embedded.ts';
 import { befriend, next } from '../../../support/nodes.ts';
-import { EIGHTH, versionOf } from '../../../support/version.ts';
+import { PREVIOUS, versionOf } from '../../../support/version.ts';
 
 const WINDOW = 2 ** 19;
 const LINES = Array.from({ length: 100 }, (_, at) => `${at}`.padEnd(at % 2 === 0 ? 100 : 0));
@@ -38,16 +38,16 @@ async function afterTruncations(writer: typeof today, reader: typeof today) {
   return seen;
 }
 
-test('a journal that 0.8 has truncated opens with the lines that it has copied', async () => {
-  expect((await afterTruncations(await versionOf(EIGHTH), today)).lines).toEqual(LINES);
+test('a journal that the previous release has truncated opens with the lines that it has copied', async () => {
+  expect((await afterTruncations(await versionOf(PREVIOUS), today)).lines).toEqual(LINES);
 });
 
-test('a reader on 0.8 gets the kept lines, and the saved count of the others', async () => {
-  expect(await afterTruncations(today, await versionOf(EIGHTH))).toEqual({ lines: LINES, missed: [1] });
+test('a reader on the previous release gets the kept lines, and the saved count of the others', async () => {
+  expect(await afterTruncations(today, await versionOf(PREVIOUS))).toEqual({ lines: LINES, missed: [1] });
 });
 
-test('the long and short lines of a sender on 0.8 arrive in order', async () => {
-  const [ann, bob, cat] = [await open(await versionOf(EIGHTH)), await open(today), await open(today)];
+test('the long and short lines of a sender on the previous release arrive in order', async () => {
+  const [ann, bob, cat] = [await open(await versionOf(PREVIOUS)), await open(today), await open(today)];
   for (const friend of [bob, cat]) await befriend(ann.node, friend.node);
   const chat = await ann.run();
   // Once Cat has them, Bob is offered the long lines, and is pushed the short ones.

@@ -1,10 +1,10 @@
-/** Later trust beside a relay, friends, an own device and backups of 0.9, over real sockets. */
+/** Later trust beside a relay, friends, and an own device of the previous release, over real sockets. */
 import { expect, test } from '@jest/globals';
 import * as today from '../../../../src/index.ts';
 import { closedLater, relayOptions } from '../../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../../../store/keeper/embedded.ts';
 import { befriend, next } from '../../../support/nodes.ts';
-import { NINTH, versionOf } from '../../../support/version.ts';
+import { preload, PREVIOUS, versionOf } from '../../../support/version.ts';
 import { schemas } from '../../items/lenders.ts';
 
 async function start(hearsay: typeof today, options: Partial<today.NodeOptions>) {
@@ -12,26 +12,21 @@ async function start(hearsay: typeof today, options: Partial<today.NodeOptions>)
   const node = closedLater(await hearsay.createNode(given));
   const marks = hearsay.defineMarks({ offer: schemas.offer });
   const app = await node.run('lend', hearsay.withGossip({}, { marks, hops: 1 }));
-  const gaps: unknown[] = [];
-  app.events$.subscribe(({ name, value }) => name === 'unrecovered' && gaps.push(value));
   const post = (id: string) => app.publish('offer', { id, what: id });
   const shows = (id: string) => next(app.items$('offer'), (all) => all.some(({ data }) => data.id === id));
   const leave = async (): Promise<void> => {
     await next(app.status$, ({ unconfirmed, isSyncing }) => unconfirmed === 0 && isSyncing !== true);
     await node.close();
   };
-  return { node, app, given, gaps, post, shows, leave };
+  return { node, app, given, post, shows, leave };
 }
 
 /** Ann backs up, posts, and blocks Cat. */
-async function afterBlock(maker: 'today' | '0.9') {
-  const old = await versionOf(NINTH);
+async function afterBlock() {
+  const old = await versionOf(PREVIOUS);
+  await preload(PREVIOUS, /^(device-linking|later-trust|own-item-names)-/);
   const options = { keepers: closedLater(await old.createNode(relayOptions())).addresses, outbox: true };
-  const [ann, bob, cat] = [
-    await start(maker === 'today' ? today : old, options),
-    await start(old, options),
-    await start(old, options),
-  ];
+  const [ann, bob, cat] = [await start(today, options), await start(old, options), await start(old, options)];
   for (const friend of [bob, cat]) await befriend(ann.node, friend.node);
   const backup = await ann.node.me.backup();
   await ann.post('tent');
@@ -40,8 +35,8 @@ async function afterBlock(maker: 'today' | '0.9') {
   return { old, options, ann, bob, cat, backup };
 }
 
-test('a block survives through a relay of 0.9, and reaches a laptop of 0.9, which also reads such records', async () => {
-  const { old, options, bob, cat, backup } = await afterBlock('today');
+test('a block survives through a relay and reaches a laptop of the previous release, which also reads such records', async () => {
+  const { old, options, bob, cat, backup } = await afterBlock();
   await (await start(old, { ...options, backup })).shows('tent');
   const phone = await start(today, { ...options, backup });
   await phone.shows('tent');
@@ -50,11 +45,4 @@ test('a block survives through a relay of 0.9, and reaches a laptop of 0.9, whic
   await phone.post('saw');
   await bob.shows('saw');
   expect(laptop.node.pals.blocked()).toEqual([cat.node.id]);
-});
-
-test('records of 0.9 bring their items, and the app is told that its trust is old', async () => {
-  const { options, backup } = await afterBlock('0.9');
-  const phone = await start(today, { ...options, backup });
-  await phone.shows('tent');
-  expect(phone.gaps).toContain('old-trust');
 });

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { befriend, newRemains, next, TestNetwork } from '../../support/nodes.ts';
-import { FOURTH, versionOf } from '../../support/version.ts';
+import { PREVIOUS, versionOf } from '../../support/version.ts';
 import { room } from './rooms.ts';
 
-test('an emitter talks with an agent of 0.4 that has the same marks, also after an unblock', async () => {
-  const [network, old] = [new TestNetwork(), await versionOf(FOURTH)];
+test('an emitter talks with an agent of the previous release that has the same marks, also after an unblock', async () => {
+  const [network, old] = [new TestNetwork(), await versionOf(PREVIOUS)];
   const bob = await old.createNode({ ...newRemains('bob'), transports: [network.memory.transport('bob')] });
   try {
     const ann = await network.node('ann');
