@@ -31,7 +31,7 @@ const MUTATIONS: readonly (Mutation & { readonly without: string })[] = [
   {
     without: 'that a message which got lost is asked for',
     file: 'presence/heartbeat-payloads.ts',
-    code: 'this.#claims.set(author, high);',
+    code: 'this.#claims.set(heartbeat.author, high);',
   },
   {
     without: 'that a message before a later one is still missing',
@@ -75,15 +75,16 @@ const MUTATIONS: readonly (Mutation & { readonly without: string })[] = [
     code: 'name === MEMBERSHIP_REPLICA || members.mayRead(peer)',
     changed: 'true',
     also: {
-      file: 'membership/v1/v1-membership-log.ts',
-      code: 'return this.isRemoved(peer);',
+      file: 'membership/base-membership-log.ts',
+      code: 'return !this.isIn(peer) && this.isIn(this.our);',
       changed: 'return false;',
     },
   },
   {
     without: 'that a removal says which message was the last',
-    file: 'membership/v1/v1-roster.ts',
-    code: 'grant.upTo = Math.min(...ends.map(({ statement }) => statement.upTo));',
+    file: 'membership/base-roster.ts',
+    code: 'Math.min(...ends.map(({ statement }) => lastOf(statement, device)))',
+    changed: 'Infinity',
   },
   {
     without: 'that messages from after a removal disappear',

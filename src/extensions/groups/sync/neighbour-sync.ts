@@ -54,6 +54,8 @@ export class NeighbourSync {
   readonly #goodbye: GoodbyeTracker;
   /** The neighbours who were members before this event's first change of the members, if there was one. */
   #wereIn: readonly PeerId[] | undefined;
+  /** The neighbours who have stopped being members on their present link. */
+  readonly #wentOut = new Set<PeerId>();
 
   constructor(port: NeighboursPort) {
     const { our, event, members, log, ring } = port;
@@ -92,6 +94,7 @@ export class NeighbourSync {
     this.packets.left(peer);
     this.#goodbye.lost(peer);
     this.#nonMemberGate.left(peer);
+    this.#wentOut.delete(peer);
     this.sync.left(peer, event.nowMs);
     event.notify({ type: 'lost', device: peer });
   }
@@ -140,9 +143,22 @@ export class NeighbourSync {
   admit(): void {
     if (this.#wereIn === undefined) return;
     this.#nonMemberGate.membersChanged(this.#wereIn);
+    this.#greetReturned(this.#wereIn);
     for (const [peer, message] of this.#nonMemberGate.admitted())
       this.sync.received(peer, message, this.#port.event.nowMs);
     this.#wereIn = undefined;
+  }
+
+  /** A `have` names only what has changed, and a neighbour got none while it was out. So it begins anew. */
+  #greetReturned(wereIn: readonly PeerId[]): void {
+    const { members, event } = this.#port;
+    for (const peer of wereIn) if (members.isOutside(peer)) this.#wentOut.add(peer);
+    for (const peer of this.#wentOut) {
+      if (!members.isIn(peer)) continue;
+      this.#wentOut.delete(peer);
+      this.sync.left(peer, event.nowMs);
+      this.sync.met(peer);
+    }
   }
 
   /** Notifies the group's handle if the progress of anti-entropy, {@link state}, has changed. */

@@ -328,6 +328,7 @@ describe('a copy that 0.12 has begun', () => {
     await bob.stop();
     await done(world, version === 2 ? renew(ann) : ann.trip.upgrade());
     await ann.say('Ann');
+    await (await (await oldDevice(world, 'Cat')).join(ann)).stop();
     await ann.stop();
     await startAll(world, bob);
     const dan = await (await oldDevice(world, 'Dan')).join(bob);
@@ -343,7 +344,7 @@ describe('a copy that 0.12 has begun', () => {
     await stopAll(ann, bob);
     await update(world, ann);
     expect(ann.trip.protocolVersion).toBe(version);
-    await expectAlone(world, [ann], ['Ann', 'Bob', 'Dan'], ['Ann', 'Dan']);
+    await expectAlone(world, [ann], ['Ann', 'Bob', 'Cat', 'Dan'], ['Ann', 'Dan']);
     expect(await valuesOfV1(ann)).toBe(0);
   });
 
