@@ -194,7 +194,7 @@ describe('documents', () => {
       .map((name) => `docs/${name}`),
   ])('every file that %s names exists', (name) => {
     const named = words(readFileSync(join(ROOT, name), 'utf8'), /`([\w./-]+\.ts)`/g);
-    const existing = ['src', 'test', 'examples/lend'].flatMap(pathsIn);
+    const existing = ['src', 'test', 'scripts', 'examples/lend'].flatMap(pathsIn);
     expect(named.filter((file) => !existing.some((path) => path === file || path.endsWith(`/${file}`)))).toEqual([]);
   });
 
