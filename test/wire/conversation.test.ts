@@ -3,7 +3,7 @@
  * keys. Code that reads something else in them, or writes other bytes, speaks another protocol. New kinds of messages
  * do no harm. To record one in the newest version, for instance with such a kind in it:
  *
- *     RECORD=1 npm test -- test/wire
+ *     RECORD=1 npm test -- test/wire/conversation
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
@@ -19,7 +19,8 @@ import {
   type EnvelopeUse,
 } from '../../src/extensions/groups/keys/keyring.ts';
 import { protocolOf } from '../../src/extensions/groups/protocol-versions.ts';
-import { ephemeralOf, syncMessagesOf } from '../../src/extensions/groups/messages/wire-format-codecs.ts';
+import type { Entry } from '../../src/extensions/groups/messages/message-log.ts';
+import { ephemeralOf, packetOf, syncMessagesOf } from '../../src/extensions/groups/messages/wire-format-codecs.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { issueCertificate } from '../../src/transport/channel/static-key-certificate.ts';
 import { FrameCipher, REKEY_AFTER } from '../../src/transport/channel/channel.ts';
@@ -138,7 +139,7 @@ function readAll(recorded: Recorded): {
 
 /** Finds what a group's members sealed, and the secret that the newcomer gets. */
 function findSealed(said: Conversation['said']): {
-  readonly context: Uint8Array;
+  readonly credentials: GroupCredentials;
   readonly rules: number;
   readonly ring: Keyring;
   readonly sealed: readonly Sealed[];
@@ -156,20 +157,27 @@ function findSealed(said: Conversation['said']): {
   const sealed = marked.flatMap(({ mark, payload }) =>
     mark === 'said' || mark === 'now' || mark === 'sync' ? [[mark, payload as Uint8Array] as const] : [],
   );
-  return { context: contextOf(credentials), rules, ring: new Keyring(secret, rules), sealed };
+  return { credentials, rules, ring: new Keyring(secret, rules), sealed };
 }
 
 /** @returns what a member says in sealed bytes, and the same bytes made anew */
 function openSealed(
   [use, bytes]: Sealed,
-  { context, rules, ring }: ReturnType<typeof findSealed>,
+  { credentials, rules, ring }: ReturnType<typeof findSealed>,
   keys: Keys,
 ): { readonly says: unknown; readonly again: Uint8Array | undefined } {
   const content = ring.open(use, bytes) ?? new Uint8Array(0);
   draw(bytes.slice(8, 20));
   if (use === 'sync') {
-    const [message] = syncMessagesOf(content);
-    return { says: toJson({ use, message }), again: ring.seal(use, encodePayload(message)) };
+    const messages = syncMessagesOf(content);
+    const says = toJson(messages.length === 1 ? { use, message: messages[0] } : { use, messages });
+    return { says, again: ring.seal(use, packetOf(messages.map((message) => encodePayload(message)))) };
+  }
+  const context = contextOf(credentials, use === 'said' ? 'message' : 'ephemeral');
+  // Under v3, the signature covers only a message's header.
+  if (use === 'said' && rules > 2) {
+    const [{ author, number, data }] = protocolOf({ rules }).messages.entriesIn([content], [context]) as [Entry];
+    return { says: toJson({ use, author, number, data }), again: ring.seal(use, content) };
   }
   const [author, body] = [authorOf(content), bodyOf(content)];
   expect([

@@ -13,7 +13,7 @@ import {
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { GESTURE, HELLO, readGesture, readHello, readRedeem, REDEEM } from '../../src/pals/messages.ts';
 import { makeAddressRecord, readAddressRecord } from '../../src/network/peers/addresses/address-record.ts';
-import { decodeOverlay } from '../../src/network/peers/overlays/overlay-codec.ts';
+import { decodeOverlay, decodeStrangers } from '../../src/network/peers/overlays/overlay-codec.ts';
 import { decodeMessage, encodeMessage, type NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import type { Identity } from '../../src/transport/identity.ts';
 import { encodeRumor, parseRumor } from '../../src/marks/rumor-format.ts';
@@ -93,7 +93,9 @@ function readField(message: NodeMessage, nowMs: number): unknown {
       return read.ok ? read.record : read.reason;
     }
     case 'Overlay':
-      return decodeOverlay(message.payload).ok ? valueOf(message.payload) : 'malformed';
+      return decodeOverlay(message.payload).ok || decodeStrangers(message.payload)
+        ? valueOf(message.payload)
+        : 'malformed';
     case 'Poke': {
       const data = valueOf(message.payload);
       const reader = POKES[message.mark];
@@ -141,7 +143,7 @@ function writeRecords(records: readonly ExchangeRecord[]): Uint8Array {
   for (const { kind, hops, length, id, mark, payload } of records) {
     if (mark !== undefined) writer.rumor(recordOf(id, encodeRumor(mark, encodePayload(payload)).bytes), hops);
     else if (id.length > 0) writer.head(kind, hops, length, id);
-    else writer.count(kind, length);
+    else writer.count(kind | (hops << 8), length);
   }
   return writer.take();
 }

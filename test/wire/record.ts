@@ -87,13 +87,15 @@ export async function record(): Promise<{
   // Each node makes its static key when it starts.
   const [annStatic = '', bobStatic = ''] = secrets.values();
   const cat = await start('cat', network.transport('cat'), 'memory://cat');
-  await talk(ann, bob, cat, async (seconds) => {
+  const pass = async (seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
       clock.advance(1_000);
       for (let turn = 0; turn < TURNS; turn += 1) await new Promise((resolve) => setImmediate(resolve));
     }
-  });
-  await Promise.all([ann.close(), cat.close()]);
+  };
+  await talk(ann, bob, cat, pass);
+  // A close waits for acknowledgements, so the clock has to go on.
+  await Promise.all([ann.close(), cat.close(), pass(60)]);
   jest.restoreAllMocks();
   const ephemeral = (at: number, from: number): string =>
     secrets.get((sent[at]?.[1] ?? '').slice(2 * from, 2 * (from + 32))) ?? '';
