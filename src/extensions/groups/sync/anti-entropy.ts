@@ -340,7 +340,9 @@ export class AntiEntropy {
       this.#release(name);
       this.#neighbours.get(peer)?.overdue.timedOut(name, hasSkipped === true);
       this.#isHeldUp ||= this.#first.includes(name);
-      this.#comesLast(peer);
+      // A neighbour that has never named its summaries may never answer, and an asked replica would wait for it.
+      const isSilent = this.#neighbours.get(peer)?.isKnown === false && isAsked(this.#replicas.get(name));
+      this.#comesLast(peer, isSilent ? name : undefined);
     }
     this.#askEachForAll();
     this.#ask(nowMs);
