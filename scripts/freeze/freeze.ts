@@ -1,6 +1,7 @@
 /** Lets releases write their fixtures. run.js has the usage. */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -8,10 +9,33 @@ import { buildRelease } from './build-release.ts';
 import { packFixture } from './fixture.ts';
 import { releaseNamed, type Release } from './releases.ts';
 import type { Scene, Stage } from './scene.ts';
+import { backlog } from './scenes/backlog.ts';
+import { deviceOfSecond, devices } from './scenes/devices.ts';
+import { friends } from './scenes/friends.ts';
+import { joins, personalLink } from './scenes/joins.ts';
+import { longLogs, objects, skippedText } from './scenes/objects.ts';
+import { outbox } from './scenes/outbox.ts';
+import { upgrades } from './scenes/upgrades.ts';
 import { groups, groupsOfV2 } from './scenes/groups.ts';
 import { keeper, keeperOfV1 } from './scenes/keeper.ts';
 
-const SCENES: readonly Scene[] = [groups, groupsOfV2, keeper, keeperOfV1];
+const SCENES: readonly Scene[] = [
+  friends,
+  backlog,
+  groups,
+  groupsOfV2,
+  keeper,
+  keeperOfV1,
+  upgrades,
+  joins,
+  personalLink,
+  devices,
+  deviceOfSecond,
+  objects,
+  longLogs,
+  skippedText,
+  outbox,
+];
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
@@ -22,7 +46,11 @@ const unknown = values.only?.find((name) => !SCENES.some((scene) => scene.name =
 if (unknown !== undefined)
   throw new Error(`There is no scene "${unknown}". Choose among ${SCENES.map(({ name }) => name).join(', ')}.`);
 
-const home = mkdtempSync(join(tmpdir(), 'hearsay-freeze-'));
+// A device is named after its machine.
+os.hostname = () => 'laptop';
+syncBuiltinESMExports();
+
+const home = mkdtempSync(join(os.tmpdir(), 'hearsay-freeze-'));
 process.on('exit', () => rmSync(home, { recursive: true, force: true }));
 const builds = new Map<Release, string>();
 

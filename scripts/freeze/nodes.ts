@@ -26,9 +26,9 @@ export class Nodes {
   }
 
   /** The user of the host `ann` is called Ann. A host such as `ann-phone` gets no name, since its user has one. */
-  async start(host: string, options: NodeOptions = {}): Promise<HearsayNode> {
+  async start(host: string, options: NodeOptions = {}, library: Library = this.library): Promise<HearsayNode> {
     const isOwnUser = !host.includes('-');
-    const node = await this.library.createNode({
+    const node = await library.createNode({
       dir: join(this.folder, host),
       listen: `memory://${host}`,
       transports: [this.#network.transport(host)],
@@ -62,4 +62,11 @@ export async function befriend(inviter: HearsayNode, other: HearsayNode): Promis
 }
 
 /** For scenes: lets uploads and saves happen of which some release tells nobody. */
-export const settle = (): Promise<void> => sleep(3_000);
+export const settle = (ms = 2_000): Promise<void> => sleep(ms);
+
+/** The options of a relay that stores for anybody, from 0.4 on. */
+export const RELAY: NodeOptions = { relay: 'anybody', storeForFriends: false, storeForAnybody: { maxBytes: 2 ** 26 } };
+
+/** Keeps a fixture small: a keeper's encrypted copies do not compress. */
+export const withoutKeeper = (minor: number): NodeOptions =>
+  minor < 2 ? {} : ({ [minor === 2 ? 'keep' : 'storeForFriends']: false } as NodeOptions);

@@ -61,9 +61,7 @@ export async function sendFile(group: Group, name: string, bytes = 3_000): Promi
   await group.send(await group.attach(new TextEncoder().encode(name.repeat(bytes).slice(0, bytes)), { name }));
 }
 
-/** Opens the text of a Yjs document. */
-export async function openText({ HearsayProvider }: Modules['yjs'], group: Group, name: string): Promise<Y.Text> {
-  const provider = new HearsayProvider(group, new Y.Doc(), name);
-  await provider.whenSynced;
-  return provider.doc.getText('text');
+/** The text of a Yjs document. It fills in a later turn. */
+export function openText({ HearsayProvider }: Modules['yjs'], group: Group, name: string): Y.Text {
+  return new HearsayProvider(group, new Y.Doc(), name).doc.getText('text');
 }

@@ -68,3 +68,10 @@ export async function expectSoon(read: () => unknown, expected: unknown): Promis
   }
   expect(found).toEqual(expected);
 }
+
+export const fixturesOf = (...scenes: Scene[]): (Release & { readonly scene: string })[] =>
+  scenes.flatMap((scene) => releasesOf(scene).map((release) => ({ ...release, scene: scene.name })));
+
+/** Opens a group that the node must have. */
+export const stored = (node: today.HearsayNode, name = 'trip'): Promise<today.Group> =>
+  node.group(name, { create: false });

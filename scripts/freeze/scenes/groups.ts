@@ -2,9 +2,9 @@
  * Ann founds `trip` and invites Bob and Mal, and Bob invites Cat. Ann removes Mal, who was offline and does not know.
  * Bob's last message has reached nobody. Each protocol that a release creates has a fixture.
  */
-import type { Group, HearsayNode, NodeOptions } from '../../../src/index.ts';
+import type { Group, HearsayNode } from '../../../src/index.ts';
 import { runList } from '../apps.ts';
-import { Nodes, until } from '../nodes.ts';
+import { Nodes, until, withoutKeeper } from '../nodes.ts';
 import type { Scene, Stage } from '../scene.ts';
 import { linesOf, namesOf, numbered, openText, sendFile, viewOfGroup, type GroupView } from '../views.ts';
 
@@ -12,7 +12,7 @@ export interface FrozenGroups {
   readonly protocol: number;
   /** Of `trip`, by host. */
   readonly views: Readonly<Record<'ann' | 'bob' | 'cat', GroupView>>;
-  /** Of Ann's private group `diary`, which is long in the protocol that the release creates by default. */
+  /** Of Ann's private group `diary`. */
   readonly diary: GroupView;
   /** Ann's invites to `trip`. `left` is to a group that she has left. */
   readonly links: Readonly<Record<'used' | 'open' | 'device' | 'left', string>>;
@@ -27,8 +27,8 @@ export const PACKED: readonly string[] = ['tent', 'stove'];
  * the other's and a slash.
  */
 export const DOCUMENTS: Readonly<Record<string, string>> = { 'notes/2024': 'a year of diary', 'a/b/c': 'deep' };
-/** A block of older messages has 256. */
-const DAYS = 270;
+/** Whether `diary` fills a block of 256 messages. Their form has not changed between the other releases. */
+const hasBlocks = (minor: number): boolean => minor <= 4 || minor >= 12;
 
 const idOf = ({ history }: Group, text: string): string => history.find(({ data }) => data === text)!.id;
 
@@ -51,7 +51,7 @@ async function converse(ann: Group, bob: Group, cat: Group, minor: number): Prom
 
 async function shareData(stage: Stage, members: readonly (readonly [HearsayNode, Group])[]): Promise<void> {
   const yjs = await stage.load('yjs');
-  const texts = await Promise.all(members.map(([, group]) => openText(yjs, group, 'plan')));
+  const texts = members.map(([, group]) => openText(yjs, group, 'plan'));
   for (const [at, part] of PLAN.split(/(?=,)/).entries()) {
     const text = texts[at]!;
     text.insert(text.length, part);
@@ -68,7 +68,7 @@ async function shareData(stage: Stage, members: readonly (readonly [HearsayNode,
 
 async function write(stage: Stage, protocol: number, days: number, options: object): Promise<FrozenGroups> {
   const { minor } = stage.release;
-  const nodes = new Nodes(await stage.load('index'), stage.folder, options as NodeOptions);
+  const nodes = new Nodes(await stage.load('index'), stage.folder, { ...withoutKeeper(minor), ...options });
   const [ann, bob, cat] = [await nodes.start('ann'), await nodes.start('bob'), await nodes.start('cat')];
   const mal = await nodes.start('mal');
   const atAnn = await ann.group('trip');
@@ -95,7 +95,7 @@ async function write(stage: Stage, protocol: number, days: number, options: obje
     await until(() => all.every(({ people }) => people.some(({ role }) => role === 'admin')));
   }
   for (const [name, text] of Object.entries(DOCUMENTS))
-    (await openText(await stage.load('yjs'), await ann.group(`of ${name}`), name)).insert(0, text);
+    openText(await stage.load('yjs'), await ann.group(`of ${name}`), name).insert(0, text);
   const diary = await ann.group('diary');
   for (const text of numbered('day', days)) await diary.send(text);
   const left = await ann.group('left');
@@ -119,7 +119,7 @@ async function write(stage: Stage, protocol: number, days: number, options: obje
 export const groups: Scene = {
   name: 'groups',
   isFor: ({ minor }) => minor >= 1,
-  write: (stage) => write(stage, Math.min(stage.release.minor, 3), DAYS, {}),
+  write: (stage) => write(stage, Math.min(stage.release.minor, 3), hasBlocks(stage.release.minor) ? 270 : 3, {}),
 };
 
 export const groupsOfV2: Scene = {

@@ -36,7 +36,7 @@ async function write(stage: Stage): Promise<FrozenKeeper> {
   await until(() => atAnn.history.length === 2 && isKept(atAnn) && isKept(atBob));
   const bobs = await viewOfGroup(atBob, minor);
   await nodes.stop('bob');
-  (await openText(await stage.load('yjs'), atAnn, 'plan')).insert(0, KEPT_PLAN);
+  openText(await stage.load('yjs'), atAnn, 'plan').insert(0, KEPT_PLAN);
   await atAnn.send('only the keeper has this');
   await sendFile(atAnn, 'map.txt');
   await settle();

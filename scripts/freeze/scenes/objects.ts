@@ -1,0 +1,158 @@
+/** Wrapped objects and stores. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { Level } from 'level';
+import type { Group, HearsayNode, NodeOptions } from '../../../src/index.ts';
+import { runBoard, runList, type Board, type List, type SharedBoard } from '../apps.ts';
+import { befriend, Nodes, settle, until, type Library } from '../nodes.ts';
+import type { Scene } from '../scene.ts';
+import { brief, numbered } from '../views.ts';
+
+export interface FrozenObjects {
+  readonly views: Readonly<Record<'ann' | 'bob', Readonly<Record<string, unknown>>>>;
+}
+
+/** A checkpoint follows 1,024 calls, and 0.3 packs a segment after 1,100. */
+export const LONG = 1_120;
+/** In 0.3's `long-logs`, Cat has this `list`, and does not know Ann. */
+export const CATS_ITEMS: readonly string[] = numbered('cat', LONG);
+
+export interface Shared {
+  readonly lists: Readonly<Record<string, List>>;
+  readonly boards: Readonly<Record<string, SharedBoard>>;
+  view(): Record<string, unknown>;
+}
+
+const MIGRATIONS = [
+  { up: (board: Board): Board => ({ ...board, cards: board.cards.map((card) => card.toUpperCase()) }) },
+];
+
+/** @param minor the release whose forms of sharing run */
+export async function runShared(
+  library: Library,
+  node: HearsayNode,
+  trip: Group,
+  minor: number,
+  more = {},
+): Promise<Shared> {
+  const lists: Record<string, List> = {
+    list: await runList(library, node, 'list', undefined, more),
+    bare: await runList(library, node, 'bare'),
+    'list in trip': await runList(library, node, 'list', trip, more),
+  };
+  const boards: Record<string, SharedBoard> = {};
+  const options = minor >= 5 ? { text: ['body'], intervalMs: 0 } : {};
+  if (minor >= 4) {
+    boards['board'] = await runBoard(library, node, 'board', options);
+    boards['board in trip'] = await runBoard(library, node, 'board', options, trip);
+    lists['in place'] = await runList(library, node, 'in-place', undefined, { inPlace: true });
+  }
+  if (minor >= 6) boards['migrated'] = await runBoard(library, node, 'migrated', { migrations: MIGRATIONS });
+  const view = () => ({
+    ...Object.fromEntries(Object.entries(lists).map(([name, list]) => [name, brief(list.all())])),
+    ...Object.fromEntries(Object.entries(boards).map(([name, board]) => [name, board.now()])),
+  });
+  return { lists, boards, view };
+}
+
+/** Each list gets the item. Each board gets it as a card, at the end of its text, and counts a move. */
+export async function addToAll({ lists, boards }: Shared, item: string): Promise<void> {
+  for (const list of Object.values(lists)) await list.add(item);
+  for (const { now, edit } of Object.values(boards))
+    await edit({ body: `${now().body}${item}. `, cards: [...now().cards, item], moves: now().moves + 1 });
+}
+
+/** An earlier version of the app `migrated` has left a card. */
+async function beforeMigration(nodes: Nodes): Promise<void> {
+  await (await runBoard(nodes.library, await nodes.start('ann'), 'migrated', {})).edit({ cards: ['lower case'] });
+  await settle();
+  await nodes.stopAll();
+}
+
+/** Ann and Bob share each form as friends and in the group `trip`. Ann's last changes wait for Bob. */
+export const objects: Scene = {
+  name: 'objects',
+  isFor: ({ minor }) => minor >= 3,
+  async write({ release: { minor }, folder, load }): Promise<FrozenObjects> {
+    const nodes = new Nodes(await load('index'), folder, { storeForFriends: false });
+    if (minor >= 6) await beforeMigration(nodes);
+    const [ann, bob] = [await nodes.start('ann'), await nodes.start('bob')];
+    await befriend(ann, bob);
+    const trip = await ann.group('trip');
+    const his = await runShared(nodes.library, bob, await bob.accept(await trip.invite()), minor);
+    const hers = await runShared(nodes.library, ann, trip, minor);
+    for (const [shared, item] of [
+      [hers, 'tent'],
+      [his, 'stove'],
+    ] as const) {
+      await addToAll(shared, item);
+      await settle();
+      await until(() => JSON.stringify(hers.view()) === JSON.stringify(his.view()));
+    }
+    const bobs = his.view();
+    await nodes.stop('bob');
+    await addToAll(hers, 'rope');
+    await settle();
+    const anns = hers.view();
+    await nodes.stopAll();
+    return { views: { ann: anns, bob: bobs } };
+  },
+};
+
+/** Truncates the journal early, which would otherwise be most of a fixture. */
+const SHORT_JOURNAL: NodeOptions = { limits: { maxPayloadWindowBytes: 2 ** 17 } };
+
+/** Drops the overwritten values from a closed node's database, likewise. */
+async function compact(folder: string, host: string): Promise<void> {
+  const db = new Level(join(folder, host, 'db'), { compression: false } as object);
+  await (db as unknown as { compactRange(from: string, to: string): Promise<void> }).compactRange('', '\uffff');
+  await db.close();
+}
+
+/**
+ * Under each release that changed their form, some of Ann's logs have grown until they had segments and checkpoints.
+ */
+export const longLogs: Scene = {
+  name: 'long-logs',
+  isFor: ({ minor }) => [3, 4, 6].includes(minor) || minor >= 12,
+  async write({ release: { minor }, folder, load }): Promise<Record<string, unknown>> {
+    const nodes = new Nodes(await load('index'), folder, SHORT_JOURNAL);
+    const ann = await nodes.start('ann');
+    const shared = await runShared(nodes.library, ann, await ann.group('trip'), minor);
+    await addToAll(shared, 'tent');
+    for (const name of minor === 3 ? ['list', 'list in trip'] : minor === 6 ? [] : ['list'])
+      await shared.lists[name]!.add(...numbered('item', LONG));
+    // `skipped-text` has a long board of 0.4.
+    const board = minor === 4 ? undefined : shared.boards['board'];
+    for (let at = 0; at < LONG; at += 1) await board?.edit({ moves: board.now().moves + 1 });
+    await addToAll(shared, 'rope');
+    await settle();
+    const view = shared.view();
+    if (minor === 3) await (await runList(nodes.library, await nodes.start('cat'), 'list')).add(...CATS_ITEMS);
+    await nodes.stopAll();
+    for (const host of minor === 3 ? ['ann', 'cat'] : ['ann']) await compact(folder, host);
+    return view;
+  },
+};
+
+/** Bob's 0.4 has skipped the text that Ann's 0.5 has typed into `board`, and has a checkpoint from after that. */
+export const skippedText: Scene = {
+  name: 'skipped-text',
+  isFor: ({ minor }) => minor === 4,
+  async write({ folder, load, under }) {
+    const fifth = await (await under('0.5')).load('index');
+    const nodes = new Nodes(await load('index'), folder, SHORT_JOURNAL);
+    const [ann, bob] = [await nodes.start('ann', {}, fifth), await nodes.start('bob')];
+    await befriend(ann, bob);
+    const hers = await runBoard(fifth, ann, 'board', { text: ['body'], intervalMs: 0 });
+    const his = await runBoard(nodes.library, bob, 'board', {});
+    await hers.edit({ body: 'typed' });
+    for (let moves = 1; moves <= LONG; moves += 1) await hers.edit({ moves });
+    await until(() => his.now().moves === LONG && his.now().body === '');
+    await settle();
+    await nodes.stopAll();
+    rmSync(join(folder, 'ann'), { recursive: true });
+    await compact(folder, 'bob');
+    return hers.now();
+  },
+};

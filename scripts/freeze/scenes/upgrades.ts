@@ -1,0 +1,99 @@
+/**
+ * Under 0.1, Ann has founded groups with Bob and Mal. Under a later release, Bob has moved some to a later protocol,
+ * and has then removed Mal from those and invited Cat. He has also linked a phone and made a backup.
+ */
+import type { Group, HearsayNode } from '../../../src/index.ts';
+import { saveBackup } from '../backups.ts';
+import { Nodes, settle, until, withoutKeeper } from '../nodes.ts';
+import type { Scene, Stage } from '../scene.ts';
+import { linesOf, namesOf, openText, viewOfGroup, type GroupView } from '../views.ts';
+
+export interface FrozenUpgrades {
+  /** Whether Bob has left the v1 group `left`, where Ann lacks his "goodbye". */
+  readonly hasLeft: boolean;
+  /** By group: its protocol, and Bob's view of it. */
+  readonly groups: Readonly<Record<string, { readonly protocol: number; readonly view: GroupView }>>;
+}
+
+/** The text of the document `plan` in each group. */
+export const EARLY_PLAN = 'from before the upgrade';
+
+type Renewable = Group & { renew(): Promise<void> };
+
+/** By group: how Bob moves it. */
+const MOVES: Readonly<Record<string, (group: Group) => Promise<void>>> = {
+  'v1 to v2': (group) => (group as Renewable).renew(),
+  'v1 to v3': (group) => group.upgrade(),
+  'v2 to v3': (group) => group.upgrade(),
+};
+
+/** By group: its protocol at the end. The first and the last release that upgrade to v3 have all ways. */
+function protocolsOf(minor: number): Record<string, number> {
+  if (minor === 2) return { v1: 1, 'v1 to v2': 2 };
+  return { ...((minor === 3 || minor === 12) && { v1: 1, 'v1 to v2': 2, 'v1 to v3': 3 }), 'v2 to v3': 3 };
+}
+
+async function found(stage: Stage, names: readonly string[], options: object = {}): Promise<void> {
+  const nodes = new Nodes(await stage.load('index'), stage.folder, {
+    ...withoutKeeper(stage.release.minor),
+    ...options,
+  });
+  const yjs = await stage.load('yjs');
+  const [ann, bob, mal] = [await nodes.start('ann'), await nodes.start('bob'), await nodes.start('mal')];
+  for (const name of names) {
+    const atAnn = await ann.group(name);
+    await atAnn.send('one');
+    openText(yjs, atAnn, 'plan').insert(0, EARLY_PLAN);
+    const atBob = await bob.accept(await atAnn.invite());
+    const all = [atAnn, atBob, ...(name in MOVES ? [await mal.accept(await atBob.invite())] : [])];
+    const plan = openText(yjs, atBob, 'plan');
+    await until(() => all.every(({ people, history }) => people.length === all.length && history.length === 1));
+    await until(() => plan.toString() === EARLY_PLAN);
+  }
+  await settle();
+  await nodes.stopAll();
+}
+
+async function move(name: string, [ann, bob, cat]: readonly HearsayNode[]): Promise<void> {
+  const [atAnn, atBob] = [await ann!.group(name), await bob!.group(name)];
+  await MOVES[name]!(atBob);
+  await settle();
+  await atBob.remove(atBob.people.find((person) => person.name === 'Mal')!.id);
+  await (await cat!.accept(await atBob.invite())).send('two');
+  await until(() => [atAnn, atBob].every((one) => linesOf(one).includes('Cat: two') && !namesOf(one).includes('Mal')));
+}
+
+export const upgrades: Scene = {
+  name: 'upgrades',
+  isFor: ({ minor }) => minor >= 2 && minor <= 12,
+  async write(stage): Promise<FrozenUpgrades> {
+    const { minor } = stage.release;
+    const protocols = protocolsOf(minor);
+    const hasLeft = 'v1' in protocols && minor >= 3;
+    const ofFirst = Object.keys(protocols).filter((name) => name.startsWith('v1'));
+    await found(await stage.under('0.1'), [...ofFirst, ...(hasLeft ? ['left'] : [])]);
+    if (minor >= 3) await found(stage, ['v2 to v3'], { groupProtocol: 2 });
+    const nodes = new Nodes(await stage.load('index'), stage.folder, withoutKeeper(minor));
+    const [ann, bob, cat] = [await nodes.start('ann'), await nodes.start('bob'), await nodes.start('cat')];
+    for (const name of Object.keys(protocols)) if (name in MOVES) await move(name, [ann, bob, cat]);
+    await nodes.stop('ann', 'cat');
+    if (hasLeft) {
+      const left = await bob.group('left');
+      await left.send('goodbye');
+      await left.leave({ now: true });
+    }
+    const phone = await nodes.start('bob-phone', { link: await bob.me.link({ confirm: () => true }) });
+    const groups: Record<string, FrozenUpgrades['groups'][string]> = {};
+    for (const [name, protocol] of Object.entries(protocols)) {
+      await until(() => phone.groups.includes(name));
+      const both = [await bob.group(name), await phone.group(name)];
+      await until(() => both.every((one) => linesOf(one).join() === linesOf(both[0]!).join()));
+      await settle();
+      groups[name] = { protocol, view: await viewOfGroup(both[0]!, minor) };
+    }
+    await saveBackup(bob, stage.folder, 'bob');
+    await settle();
+    await nodes.stopAll();
+    return { hasLeft, groups };
+  },
+};

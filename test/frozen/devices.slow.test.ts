@@ -1,0 +1,111 @@
+/** The linked devices and the backups of each release. */
+import { describe, expect, test } from '@jest/globals';
+import { readBackup } from '../../scripts/freeze/backups.ts';
+import type { Nodes } from '../../scripts/freeze/nodes.ts';
+import {
+  deviceOfSecond,
+  devices,
+  DRAFT,
+  runApps,
+  withoutHostname,
+  type FrozenDevices,
+  type UserView,
+} from '../../scripts/freeze/scenes/devices.ts';
+import { linesOf, openText } from '../../scripts/freeze/views.ts';
+import type { HearsayNode, NodeOptions } from '../../src/index.ts';
+import * as yjs from '../../src/integrations/yjs/index.ts';
+import { expectSoon, openFixture, releasesOf, stored } from './open-fixture.ts';
+
+const HOSTS = ['ann', 'ann-phone'] as const;
+
+async function expectDraft(node: HearsayNode): Promise<void> {
+  const draft = openText(yjs, await stored(node, 'notes'), 'draft');
+  await expectSoon(() => draft.toString(), DRAFT);
+}
+
+describe.each(releasesOf(devices))('devices of $name', ({ name, minor }) => {
+  const start = async (nodes: Nodes, host: string, options?: NodeOptions) =>
+    runApps(nodes.library, await nodes.start(host, options), minor);
+
+  test('each has all alone, they go on as one user, and each has all after a restart', async () => {
+    const { nodes, expected } = openFixture<FrozenDevices>(name, 'devices');
+    for (const host of HOSTS) {
+      const { node, view } = await start(nodes, host);
+      expect(await view()).toEqual(expected.views[host]);
+      await expectDraft(node);
+      await nodes.stop(host);
+    }
+
+    const [ann, phone, bob] = [await start(nodes, 'ann'), await start(nodes, 'ann-phone'), await start(nodes, 'bob')];
+    await phone.node.pals.meet(bob.node.id, ['neighbours']);
+    await (await phone.node.group('garden')).send('tulips');
+    await (await stored(phone.node)).send('again');
+    await expectSoon(
+      () => [ann.node.pals.targets('neighbours'), ann.node.groups.toSorted()],
+      [[bob.node.id], ['garden', 'notes', 'trip']],
+    );
+    const lines = [...expected.views.ann.groups['trip']!.history, 'Ann: again'];
+    for (const [node, title, history] of [
+      [bob.node, 'trip', lines],
+      [ann.node, 'trip', lines],
+      [ann.node, 'garden', ['Ann: tulips']],
+    ] as const) {
+      const group = await stored(node, title);
+      await expectSoon(() => linesOf(group), history);
+    }
+    const view = await ann.view();
+    expect(view.devices).toEqual(expected.views.ann.devices);
+    await nodes.stopAll();
+
+    expect(await (await start(nodes, 'ann')).view()).toEqual(view);
+  });
+
+  test('the backup has all alone, is heard by a friend, and has all after a restart', async () => {
+    const { nodes, expected } = openFixture<FrozenDevices>(name, 'devices');
+    const restored = await start(nodes, 'ann-restored', { backup: readBackup(nodes.folder, 'ann') });
+    // A backup of 0.2 has neither files nor apps.
+    const contentsOf = async ({ node, view }: typeof restored) => {
+      const histories = await Promise.all(['notes', 'trip'].map(async (title) => linesOf(await stored(node, title))));
+      return minor === 2 ? [node.name, node.pals.targets('family'), histories] : partOf(await view());
+    };
+    const partOf = ({ devices: _devices, groups, ...rest }: UserView) => ({
+      ...rest,
+      groups: Object.values(groups).map(({ history, stamps, files }) => ({ history, stamps, files })),
+    });
+    const { ann } = expected.views;
+    const histories = Object.values(ann.groups).map(({ history }) => history);
+    await expectSoon(() => contentsOf(restored), minor === 2 ? [ann.name, ann.family, histories] : partOf(ann));
+    await expectDraft(restored.node);
+
+    const atBob = await stored(await nodes.start('bob'));
+    await (await stored(restored.node)).send('restored');
+    await expectSoon(() => linesOf(atBob), [...ann.groups['trip']!.history, 'Ann: restored']);
+    const contents = await contentsOf(restored);
+    await nodes.stopAll();
+
+    expect(await contentsOf(await start(nodes, 'ann-restored'))).toEqual(contents);
+  });
+});
+
+test('a new backup has an app that last ran under 0.2', async () => {
+  const { nodes, expected } = openFixture<FrozenDevices>('0.2', 'devices');
+  const backup = await (await nodes.start('ann')).me.backup();
+  await nodes.stopAll();
+  const { lines, config } = await (
+    await runApps(nodes.library, await nodes.start('ann-restored', { backup }), 2)
+  ).view();
+  expect(expected.views.ann).toMatchObject({ lines, config });
+});
+
+test.each(releasesOf(deviceOfSecond))(
+  'a device of 0.2 gets the group that $name had hidden from it, and no notice',
+  async ({ name }) => {
+    const { nodes, expected } = openFixture<{ readonly names: readonly string[] }>(name, 'device-of-0.2');
+    const phone = await nodes.start('ann-phone');
+    expect(phone.me.devices.map((device) => withoutHostname(device.name)).sort()).toEqual(expected.names);
+    await nodes.start('ann');
+    await expectSoon(() => phone.groups, ['trip']);
+    const trip = await stored(phone);
+    await expectSoon(() => linesOf(trip), ['Ann: hidden from the phone']);
+  },
+);

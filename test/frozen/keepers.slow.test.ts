@@ -1,0 +1,68 @@
+/** What a keeper for friends, or a relay, has stored for a group under each release. */
+import { expect, test } from '@jest/globals';
+import { RELAY } from '../../scripts/freeze/nodes.ts';
+import { personalLink, RECIPE, type FrozenPersonalLink } from '../../scripts/freeze/scenes/joins.ts';
+import { keeper, keeperOfV1, KEPT_PLAN, type FrozenKeeper } from '../../scripts/freeze/scenes/keeper.ts';
+import { linesOf, openText, viewOfGroup } from '../../scripts/freeze/views.ts';
+import * as yjs from '../../src/integrations/yjs/index.ts';
+import { expectSoon, fixturesOf, openFixture, releasesOf, stored } from './open-fixture.ts';
+
+test.each(fixturesOf(keeper, keeperOfV1))(
+  '$scene of $name gives a member the message, the file and the document that it alone has, and takes more',
+  async ({ name, minor, scene }) => {
+    const { nodes, expected } = openFixture<FrozenKeeper>(name, scene);
+    async function visit(host: string) {
+      const trip = await stored(await nodes.start(host));
+      const plan = openText(yjs, trip, 'plan');
+      async function contents() {
+        const { history, stamps, files } = await viewOfGroup(trip, minor);
+        return { history, stamps, files, plan: plan.toString() };
+      }
+      return { trip, contents };
+    }
+    expect(await viewOfGroup((await visit('bob')).trip, minor)).toEqual(expected.views.bob);
+    await nodes.stop('bob');
+
+    await nodes.start('kim');
+    const bob = await visit('bob');
+    const { history, stamps, files } = expected.views.ann;
+    await expectSoon(bob.contents, { history, stamps, files, plan: KEPT_PLAN });
+    await bob.trip.send('got it');
+    await expectSoon(() => bob.trip.keepers.map(({ hasAll }) => hasAll), [true]);
+    const contents = await bob.contents();
+    await nodes.stop('bob');
+    await expectSoon((await visit('ann')).contents, contents);
+    await nodes.stopAll();
+
+    await expectSoon((await visit('bob')).contents, contents);
+  },
+);
+
+test.each(releasesOf(personalLink))(
+  'a personal link of $name opens the whole group at its relay, and its maker gets the answer',
+  async ({ name, minor }) => {
+    const { nodes, expected } = openFixture<FrozenPersonalLink>(name, 'personal-link');
+    const { keepers, link, view } = expected;
+    const open = async (host: string) => stored(await nodes.start(host, { keepers }), 'board');
+    expect(await viewOfGroup(await open('ann'), minor)).toEqual(view);
+    await nodes.stop('ann');
+
+    await nodes.start('relay', RELAY);
+    const board = await (await nodes.start('bob-phone', { keepers })).accept(link);
+    const recipe = openText(yjs, board, 'recipe');
+    await expectSoon(() => [linesOf(board), recipe.toString()], [view.history, RECIPE]);
+    expect(await viewOfGroup(board, minor)).toMatchObject({ stamps: view.stamps, files: view.files });
+    await board.send('jam');
+    await expectSoon(() => board.keepers.map(({ hasAll }) => hasAll), [true]);
+    await nodes.stop('bob-phone');
+    const lines = [...view.history, 'Bob: jam'];
+    for (const host of ['ann', 'bob-tablet']) {
+      const group = await open(host);
+      await expectSoon(() => linesOf(group), lines);
+      await nodes.stop(host);
+    }
+    await nodes.stopAll();
+
+    expect(linesOf(await open('ann'))).toEqual(lines);
+  },
+);

@@ -1,0 +1,81 @@
+/** The wrapped objects and stores of each release. */
+import { describe, expect, test } from '@jest/globals';
+import { runBoard, runList, type Board } from '../../scripts/freeze/apps.ts';
+import type { Nodes } from '../../scripts/freeze/nodes.ts';
+import {
+  addToAll,
+  CATS_ITEMS,
+  LONG,
+  longLogs,
+  objects,
+  runShared,
+  type FrozenObjects,
+} from '../../scripts/freeze/scenes/objects.ts';
+import { numbered } from '../../scripts/freeze/views.ts';
+import { expectSoon, openFixture, releasesOf, stored } from './open-fixture.ts';
+
+/** An object that has a log must not take its first state from `adopt`. */
+const ADOPTING = { adopt: () => [['add', 'adopted']] };
+
+async function start(nodes: Nodes, host: string, minor: number) {
+  const node = await nodes.start(host);
+  return runShared(nodes.library, node, await stored(node), minor, ADOPTING);
+}
+
+test.each(releasesOf(objects))(
+  'the objects and stores of $name are whole, converge, and are whole again',
+  async ({ name, minor }) => {
+    const { nodes, expected } = openFixture<FrozenObjects>(name, 'objects');
+    for (const host of ['ann', 'bob'] as const) {
+      expect((await start(nodes, host, minor)).view()).toEqual(expected.views[host]);
+      await nodes.stop(host);
+    }
+
+    const [ann, bob] = [await start(nodes, 'ann', minor), await start(nodes, 'bob', minor)];
+    await expectSoon(bob.view, expected.views.ann);
+    await addToAll(bob, 'lamp');
+    const view = bob.view();
+    expect(view['list']).toEqual(['tent', 'stove', 'rope', 'lamp']);
+    await expectSoon(ann.view, view);
+    await nodes.stopAll();
+
+    expect((await start(nodes, 'ann', minor)).view()).toEqual(view);
+  },
+);
+
+describe.each(releasesOf(longLogs))('the long logs of $name', ({ name, minor }) => {
+  test('are whole, go on, and start from a checkpoint after a restart', async () => {
+    const { nodes, expected } = openFixture(name, 'long-logs');
+    const ann = await start(nodes, 'ann', minor);
+    expect(ann.view()).toEqual(expected);
+    await addToAll(ann, 'lamp');
+    const view = ann.view();
+    await nodes.stopAll();
+
+    const again = await start(nodes, 'ann', minor);
+    expect(again.view()).toEqual(view);
+    for (const list of Object.values(again.lists)) expect(list.applied()).toBeLessThan(LONG / 2);
+  });
+
+  test('reach a new friend', async () => {
+    const { nodes } = openFixture(name, 'long-logs');
+    const [ann, bob] = [await nodes.start('ann'), await nodes.start('bob')];
+    const [hers, his] = [await runList(nodes.library, ann, 'list'), await runList(nodes.library, bob, 'list')];
+    await bob.pals.redeem(await ann.pals.invite());
+    expect(hers.all().at(-1)).toBe('rope');
+    await expectSoon(his.all, hers.all());
+  });
+});
+
+test('a log of 0.3 keeps its calls when a backup with another log of 0.3 is restored over it', async () => {
+  const { nodes } = openFixture('0.3', 'long-logs');
+  const backup = await (await nodes.start('ann')).me.backup();
+  await nodes.stopAll();
+  const list = await runList(nodes.library, await nodes.start('cat', { backup }), 'list');
+  expect(list.all().toSorted()).toEqual(['tent', 'rope', ...numbered('item', LONG), ...CATS_ITEMS].sort());
+});
+
+test('a store gets the text that 0.4 has skipped before a checkpoint', async () => {
+  const { nodes, expected } = openFixture<Board>('0.4', 'skipped-text');
+  expect((await runBoard(nodes.library, await nodes.start('bob'), 'board', {})).now()).toEqual(expected);
+});
