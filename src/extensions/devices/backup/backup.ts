@@ -9,16 +9,17 @@
 import type { RecoveryKey } from '../../../base/backup-records.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import { outboxSecretOf } from '../../../base/crypto/labelled-keys.ts';
+import { concat } from '../../../base/util/concat.ts';
 import {
   readOwnFiles,
   writeOwnFiles,
   type GroupOnDisk,
   type LeftOutFile,
 } from '../../groups/attachments/file-backup.ts';
-import { idOfGroup, topicOf } from '../../groups/keys/group-credentials.ts';
+import { contextOf, idOfGroup, topicOf } from '../../groups/keys/group-credentials.ts';
 import { FOLDER, GROUP, GROUPS, type SavedGroup } from '../../groups/invites/group-registry-agent.ts';
 import { LAST_EPHEMERAL, MAILBOX_SECRET, NEXT_NUMBER } from '../../groups/core/group-storage.ts';
-import { authorOf } from '../../groups/keys/keyring.ts';
+import { authorOf, signed } from '../../groups/keys/keyring.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { identityFromSeed, seedOf, type Identity } from '../../../transport/identity.ts';
@@ -221,6 +222,18 @@ function makerOf({ saved }: BackupContent, spare: PeerId): PeerId | undefined {
 }
 
 /**
+ * Adds the `agree` that a device still owes its person. Up to 0.12, a backup of a group that had moved from protocol
+ * v1 to v2 lacks that of its spare key, which would so be a person of its own, and so would the restored device.
+ */
+function withAgreement(statements: readonly Uint8Array[], group: SavedGroup, by: Identity): readonly Uint8Array[] {
+  const { person } = group;
+  if (person === undefined) return statements;
+  const [first] = membersOf(group, by.id, statements).introduce({ person, name: '' }, () => new Uint8Array(32));
+  if (first === undefined || !('type' in first) || first.type !== 'agree') return statements;
+  return [...statements, signed(by.id, (bytes) => by.sign(concat([contextOf(group), bytes])), first)];
+}
+
+/**
  * Admits a device to all saved groups, and drops the values that belong to the previous device alone.
  * @returns the new values and, by group id, the id of the grant that `by` signed
  */
@@ -236,7 +249,7 @@ function withDevice(
     const { [FOLDER]: _folder, ...list }: Record<string, Uint8Array> = { ...saved[name] };
     for (const [key, group] of groupsIn(list)) {
       const values = { ...saved[topicOf(group)] };
-      const before = (dataIn(values[MEMBERSHIP_LOG_KEY]) ?? []) as readonly Uint8Array[];
+      const before = withAgreement((dataIn(values[MEMBERSHIP_LOG_KEY]) ?? []) as readonly Uint8Array[], group, by);
       const statements = admitOffline(before, group, by, device, called);
       const inside = membersOf(group, by.id, before);
       const { members } = inside;
