@@ -36,8 +36,11 @@ export interface GroupView {
   readonly files?: readonly string[];
 }
 
-/** @param minor the release whose features the view has */
-export async function viewOfGroup(group: Group, minor: number): Promise<GroupView> {
+/**
+ * @param minor the release whose features the view has
+ * @param hasMarkedRead 0.2 has stored what is unread only after a `markRead`
+ */
+export async function viewOfGroup(group: Group, minor: number, hasMarkedRead = false): Promise<GroupView> {
   const people = group.people.map(({ name, me, muted, devices }) =>
     [name, ...(me ? ['me'] : []), ...(muted ? ['muted'] : []), ...devices.map((id) => id.slice(0, 8)).sort()].join(' '),
   );
@@ -49,7 +52,7 @@ export async function viewOfGroup(group: Group, minor: number): Promise<GroupVie
   if (minor < 2) return view;
   const unread = brief(linesOf({ history: group.unread }));
   const files = await Promise.all(group.history.flatMap(({ data }) => (isFile(data) ? hashOfFile(group, data) : [])));
-  if (minor < 3) return { ...view, unread, files };
+  if (minor < 3) return { ...view, ...(hasMarkedRead && { unread }), files };
   return { ...view, unread, files, roles: Object.fromEntries(group.people.map(({ name, role }) => [name, role])) };
 }
 

@@ -16,7 +16,11 @@ describe.each(fixturesOf(groups, groupsOfV2))('$scene of $name', ({ name, minor,
     const trip = await stored(node);
     const plan = openText(yjs, trip, 'plan');
     const list = await runList(nodes.library, node, 'list', trip);
-    const contents = async () => ({ ...(await viewOfGroup(trip, minor)), plan: plan.toString(), list: list.all() });
+    const contents = async () => ({
+      ...(await viewOfGroup(trip, minor, host === 'cat')),
+      plan: plan.toString(),
+      list: list.all(),
+    });
     return { node, trip, plan, list, contents };
   }
 

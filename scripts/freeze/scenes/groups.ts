@@ -107,7 +107,7 @@ async function write(stage: Stage, protocol: number, days: number, options: obje
   };
   await left.leave();
   await atBob.mute(cat.id);
-  const views = { ann: await viewOfGroup(atAnn, minor), cat: await viewOfGroup(atCat, minor) };
+  const views = { ann: await viewOfGroup(atAnn, minor), cat: await viewOfGroup(atCat, minor, true) };
   const diaryView = await viewOfGroup(diary, minor);
   await nodes.stop('ann', 'cat');
   await atBob.send('is anybody there?');
