@@ -21,7 +21,7 @@ const ONLY_GAP = '{"edits":[],"calls":[],"gap":1}';
 
 /** `localStorage` has no lock, and a tab deletes the key that it has read. So newer changes always get a new key. */
 interface Entry {
-  /** Ends with `<sinceMs>-<page>.<serial>`. Release 0.8 writes no serial. */
+  /** Ends with `<sinceMs>-<page>.<serial>`. An entry that release 0.8 or earlier saved has no serial. */
   readonly key: string;
   readonly text: string;
   /** When the page began to stash. Entries are read in this order. */

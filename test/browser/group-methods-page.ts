@@ -55,7 +55,6 @@ export const stories = {
     for (const text of ['one', 'two', 'three', 'four']) await first.send(text);
     await first.edit(first.history[0]!.id, 'first');
     await first.takeBack(first.history[1]!.id);
-    await first.renew();
     await first.upgrade();
     await first.close();
     const group = await open(node, 1);

@@ -151,8 +151,6 @@ describe('the bar', () => {
   test('keeps the language of a translation that has no texts with a title', () => {
     expect(textsOf({ edited: 'änderte' })('editedItem', { title: 'Tee' })).toBe('änderte · Tee');
   });
-
-  test('takes a translation for 0.6 that has a text which is gone', () => {});
 });
 
 test.each([

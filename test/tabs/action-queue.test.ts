@@ -69,7 +69,6 @@ test("another page's addressed message is sent only by a page that knows its aud
   const sleeper = page([], knows);
   sleeper.queue.addEvent(line('secret'));
   sleeper.queue.stash();
-  // Releases up to 0.9 read only this much.
   expect(sleeper.stashed).toEqual([['dropped', expect.any(String)]]);
   const lacking = page(sleeper.stashed);
   await lacking.run(app);

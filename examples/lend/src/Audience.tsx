@@ -10,10 +10,10 @@ const titleOf = (labels: readonly string[], hops = 0) =>
 const labelsIn = ({ to = [] }: Pick<Offer, 'to' | 'hops'>) => to.flatMap((one) => ('label' in one ? one.label : []));
 const labelsTold = ({ tell }: GossipConfig) => (typeof tell === 'object' ? [tell.label] : []);
 
-/** Asks the item and not its data, since an offer of release 0.7 has no `for`. */
+/** Asks the item and not its data, since an offer that release 0.7 saved has no `for`. */
 export const answerOf = (offer: Offer) => titleOf([...labelsIn(offer), ...(offer.labels ?? [])], offer.hops);
 
-/** Release 0.7 had one setting for all offers, which stays an upper bound until the user lifts it. */
+/** Release 0.7 saved one setting for all offers, which stays an upper bound until the user lifts it. */
 function isWithin(config: GossipConfig, choice: Audience): boolean {
   const audience = AUDIENCES[choice];
   return audience.hops <= config.hops && labelsTold(config).every((label) => labelsIn(audience).includes(label));

@@ -30,7 +30,7 @@ export const HOLD = 'hold';
 export const SUPERSEDE = 'supersede';
 /** Deletes a file's store, by its id. Only the uploader's person may send it. */
 export const RELEASE = 'release';
-/** A {@link Replacement}. Keepers of release 0.2 refuse it as `forbidden`. */
+/** A {@link Replacement}. */
 export const REPLACE = 'replace';
 /** The poke that deletes a store. Only the node itself may send it. */
 export const DROP = 'drop';

@@ -194,7 +194,7 @@ describe('a withdrawal and an edit reach all holders', () => {
   });
 
   test.each([
-    ['no keyed mark, as under release 0.6', { answer: String }],
+    ['no keyed mark', { answer: String }],
     ['only another keyed mark', { wish: { schema: Offer, key: 'id', ttlMs: DAY_MS } }],
   ])('through an app with %s, which then has the current item after its update', async (_, known) => {
     const town = new Town();

@@ -1,4 +1,4 @@
-/** The core's rules hold through an outbox. The relay, the earlier runs and all who have not updated run 0.11. */
+/** The core's rules hold through an outbox. The relay and all who have not updated run the previous release. */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { refuse, type Effect, type GossipStatus } from '../../../src/index.ts';
 import { GESTURE } from '../../../src/pals/messages.ts';
@@ -48,7 +48,7 @@ class Failure {
 afterEach(() => void jest.restoreAllMocks());
 
 describe('the log decides whom a message is owed', () => {
-  test('a block and an unblock by 0.11, while the app was closed, lose no line', async () => {
+  test('a block and an unblock while the app was closed lose no line', async () => {
     const { village, ann, bob } = await Village.of('ann-bob');
     await village.visit(ann, () => ann.say('a', 'b'));
     await village.visit(ann, blockAndUnblock(village, ann, bob), OTHER_APP);
@@ -261,7 +261,7 @@ describe('`onWatch`', () => {
     return { ...scene, members };
   }
 
-  test('keeps out a friend whom 0.11 has greeted despite a refusal, until it approves', async () => {
+  test('keeps out a friend whom it has refused before an update, until it approves', async () => {
     const { village, ann, bob, cat, members } = await club();
     await village.visit(ann);
     ann.update();
@@ -536,15 +536,11 @@ describe('a large message that the relay lacks', () => {
     return scene;
   }
 
-  test('holds up nothing once its writer has lost it too, while a reader on 0.11 waits its hour', async () => {
+  test('holds up nothing once its writer has lost it too, for a reader of either release', async () => {
     const { village, bob, cat } = await lost();
     bob.update();
     await village.visits(bob, cat);
-    expect([bob.heard, bob.losses]).toEqual([['after'], ['missed not-at-relay 1']]);
-    expect([cat.heard, cat.losses]).toEqual([[], []]);
-    await village.skipDays(1);
-    await village.visit(cat);
-    expect([cat.heard, cat.losses]).toEqual([['after'], ['missed overtaken 1']]);
+    for (const { heard, losses } of [bob, cat]) expect([heard, losses]).toEqual([['after'], ['missed not-at-relay 1']]);
   });
 
   test('is given up once a forwarder who has lost it too has read the request for it', async () => {

@@ -55,12 +55,12 @@ describe('the own chain', () => {
     expect(chain.envelope(1)?.content).toHaveLength(0);
   });
 
-  test('counts rumors only for a reader who understands that', () => {
+  test('counts the rumors of an envelope that has several', () => {
     const chain = newChain();
-    for (const rumors of [1, 3, 0]) chain.add({ ...draft([ann, bob]), rumors }, 0, (reader) => reader === ann);
+    for (const rumors of [1, 3, 0]) chain.add({ ...draft([ann, bob]), rumors }, 0, true);
     expect(slotsIn(chain).slice(1)).toEqual([
-      { ann: BY_RUMORS + 4, bob: 2 },
-      { ann: 5, bob: 3 },
+      { ann: BY_RUMORS + 4, bob: BY_RUMORS + 4 },
+      { ann: 5, bob: 5 },
     ]);
   });
 
@@ -262,7 +262,7 @@ describe('contacts', () => {
     expect([posted, ...sides.map((side) => side.of(bob).hasOurs)]).toEqual([3, true, true]);
   });
 
-  test('answer once more when a pal has updated from 0.7, which has not kept whether this device takes mail', () => {
+  test('answer once more when a pal whose records date from 0.7 first says where it reads', () => {
     const contacts = newContacts();
     const answers = [{}, {}, { at: [], atMs: 1 }, { at: [], atMs: 1 }].map((fields) => {
       const content = { ...hello, has: true, knows: true, ...fields };

@@ -1,4 +1,4 @@
-/** A message that waits for an absent proxy follows the same trust as one in an outbox. The relay runs 0.11. */
+/** A message that waits for an absent proxy follows the same trust as one in an outbox. */
 import { expect, test } from '@jest/globals';
 import { refuse } from '../../../src/index.ts';
 import { Village } from './village.ts';

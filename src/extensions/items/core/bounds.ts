@@ -63,7 +63,7 @@ export function missingBound(context: ItemContext, address: string, secret: Secr
 /** Without an audience, each edit can take one more label from `tell`, which only its record shows. */
 function mayLackLabels({ setup, isDiscreet }: ItemContext, { current }: Entry, secret: Secret): boolean {
   if (secret.audience !== undefined || current === undefined || current.version <= recordedOf(secret)) return false;
-  // Release 0.8 sends no record for a reissue, which keeps its expiry. Under `pass`, so does an edit on the same day.
+  // A reissue that release 0.8 signed has no record, and keeps its expiry. Under `pass`, so does a same-day edit.
   return isDiscreet || current.expires > recordedOf(secret) + (setup.ruleOf(current.mark)?.ttlMs ?? 0);
 }
 

@@ -55,7 +55,7 @@ export class Conversations {
     if (letter.isMine || this.#context.endWith(letter.item, letter.until) <= nowMs) return undefined;
     if (threads.has(letter.conversation)) return this.#toAuthor(letter.item, letter.conversation);
     const secret = secrets.get(letter.item);
-    // Release 0.7 has let a thread end with the version that began it.
+    // A thread that release 0.7 saved has ended with the version that began it.
     if (secret === undefined) return this.#toAuthor(letter.item, this.#threadsByItem.oldestOf(letter.item));
     const keys = authorKeys(setup.scope, letter.item, secret.seed, letter.conversation);
     return keys && { keys, to: address, way: letter };

@@ -157,7 +157,7 @@ export class DeviceSync {
     letters.set(id, { ...letter, isShown: isMine, state: isMine ? 'left' : undefined });
     const atMs = this.#context.coarseNowMs(setup.ttlMs);
     const route = { ...routes.get(id), atMs, item, via, isEarly: undefined, isOpened: true, share: setup.our, until };
-    // No `sealed` record follows under `pass`, or from release 0.10.
+    // No `sealed` record follows under `pass`, or for a reply that release 0.10 or earlier saved.
     routes.set(id, isMine ? { ...route, sentBy: from } : route);
     if (!isMine) notices.set(id, { type: 'reply' });
     return true;

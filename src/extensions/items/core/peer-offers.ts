@@ -182,7 +182,7 @@ export class PeerOffers {
     }
   }
 
-  /** Gives the head as a rumor to a peer that takes no such pokes, as release 0.6 does. */
+  /** Gives the head as a rumor to a peer that takes no such pokes, since its app has no keyed mark. */
   headRefused(address: string, peer: PeerId): void {
     const entry = this.#context.entries.get(address);
     // The earlier version may have had more hops than the entry now has.

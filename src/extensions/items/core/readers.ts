@@ -14,7 +14,7 @@ export function isSameAudience(one: ItemAudience | undefined, other: ItemAudienc
   return one?.hops === other?.hops && standInOf(one) === standInOf(other);
 }
 
-/** The label that stands for `to`. No friend has it, so a device of release 0.7 offers the item to none. */
+/** The label that stands for `to`. No friend has it, so a record without `to`, as release 0.7 saved it, admits none. */
 export function standInOf({ to }: ItemAudience = {}): string | undefined {
   if (to === undefined) return undefined;
   const label = standIns.get(to) ?? `~${readHex(primitives().sha256(encodePayload(to)), 0, DIGEST_BYTES)}`;

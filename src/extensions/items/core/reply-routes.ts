@@ -156,7 +156,7 @@ export class ReplyRoutes {
   }
 
   /**
-   * Gives a reply as a rumor to a peer that takes no such pokes, as release 0.6 does.
+   * Gives a reply as a rumor to a peer that takes no such pokes, since its app has no keyed mark.
    * @returns whether the config allows that
    */
   refused(id: string, peer: PeerId): boolean {

@@ -1,6 +1,6 @@
 /**
- * The hop limit that a version declares under `pass` (docs/protocol/items.md#edits-under-pass). Release 0.7 refuses a
- * version with a further field, so the limit is a margin of `keepUntil` over `expires`. That margin also depends on the
+ * The hop limit that a version declares under `pass` (docs/protocol/items.md#edits-under-pass). A signed version has
+ * no field for it, so the limit is a margin of `keepUntil` over `expires`. That margin also depends on the
  * version's number, so a later version that inherits `keepUntil` declares nothing. Sans-I/O.
  */
 import type { Version } from './item-format.ts';

@@ -2,7 +2,7 @@
 import type { Mark, Wire } from '../../../base/agent.ts';
 import { HEAD_POKE, ITEMS_PATH, OWN_POKE, REPLY_POKE, TOMBSTONE_RUMOR } from '../../../marks/reserved-paths.ts';
 
-/** The marks of rumors. Release 0.6 forwards them as unknown, which it would not if they began with `gossip-`. */
+/** The marks of rumors. An app without items forwards them as unknown, unlike a mark that begins with `gossip-`. */
 export { TOMBSTONE_RUMOR };
 export const REPLY_RUMOR: Mark = '~reply';
 

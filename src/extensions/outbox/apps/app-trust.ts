@@ -43,13 +43,12 @@ function handOverRumors({ topic, records, audiences }: App, admitted: ReadonlySe
   for (const device of admitted) {
     if (chain.hasHad(device) || !audiences.isRestored(device)) continue;
     const earlier = chain.head.readers.map(([id]) => id).filter((id) => audiences.isForerunner(id, device));
-    const countsRumors = records.contacts.of(device).atMs !== undefined;
     for (const envelope of [...chain.envelopes]) {
       if (!chain.addresseesOf(envelope).some((reader) => earlier.includes(reader))) continue;
       const entries = entriesIn(envelope.content);
       // The device gets first answers of its own.
       if (entries.some(({ type }) => type === 'greeted' || type === 'bundle')) continue;
-      chain.addReader(envelope, device, countsRumors ? Math.max(1, rumorsIn(entries)) : 1);
+      chain.addReader(envelope, device, Math.max(1, rumorsIn(entries)));
     }
     // If the device has passed them already, the gap makes it read them again.
     if (chain.hasHad(device)) revealGap(chain, [device], nowMs);

@@ -27,7 +27,7 @@ export interface BackupWriterPort extends Pick<OutboxPort, 'clock' | 'backups'> 
 export const FRIENDS_CONTEXT: string = /* @__PURE__ */ contextOf('backup', 'friends');
 /** A record on this subject applies to all others, and so is read first. */
 export const HEADER = 'header';
-/** The mark of a page of the user's trust. Release 0.9 finds no device list in it, and skips it. */
+/** The mark of a page of the user's trust. */
 export const TRUST = 'trust';
 
 export class BackupWriter {

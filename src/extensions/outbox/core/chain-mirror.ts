@@ -94,7 +94,7 @@ export class ChainMirror {
     this.#chain.update({ confirmed: Math.max(confirmed, added), reached: { ...inUse, [keeper]: added } });
   }
 
-  /** Release 0.7 uploaded envelopes beyond its mark, so a deletion is due wherever it lies. */
+  /** A relay may hold envelopes that release 0.7 stored beyond its mark, so a deletion is due wherever it lies. */
   #dueAfter({ added, changed }: Progress): { readonly changes: OwnEnvelope[]; readonly additions: OwnEnvelope[] } {
     const all = [...this.#chain.envelopes];
     const isAddition = (envelope: OwnEnvelope): boolean => envelope.added > added && isLive(envelope);

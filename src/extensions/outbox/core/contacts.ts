@@ -17,9 +17,9 @@ export interface Contact {
   readonly secret?: Uint8Array | undefined;
   /** The peer has said that it has this device's secret. */
   readonly hasOurs: boolean;
-  /** The relays at which the peer reads, each with its reservation id there. Release 0.7 tells no such id. */
+  /** The relays at which the peer reads, each with its reservation id there. An introduction of release 0.7 has no id. */
   readonly at?: Readonly<Record<string, string | null>> | undefined;
-  /** The timestamp of the peer's own list of relays. Absent for release 0.7. */
+  /** The timestamp of the peer's own list of relays. Absent if release 0.7 has written or saved the introduction. */
   readonly atMs?: number | undefined;
   /** By chain of the peer's outbox: no envelope up to this serial is for this device. */
   readonly after?: Readonly<Record<string, number>> | undefined;
@@ -106,11 +106,6 @@ export class Contacts {
     return atMs !== undefined && Object.keys(at ?? {}).length === 0;
   }
 
-  /** Release 0.7, which discards mailed pokes, also tells no `atMs`. */
-  takesMail(peer: PeerId): boolean {
-    return this.isReader(peer) && this.of(peer).atMs !== undefined;
-  }
-
   /** The own relays have changed. */
   moved(): void {
     for (const [peer, { pal, isDue }] of this.#contacts)
@@ -124,7 +119,7 @@ export class Contacts {
     if (after !== undefined && before.after === undefined) this.update(from, { after: Object.fromEntries(after) });
     const known = before.at ?? {};
     if (at !== undefined && atMs !== undefined) {
-      // The peer may just have left release 0.7, which has dropped these fields of this device's introduction.
+      // The peer's record of this device may date from release 0.7, which saved none of these fields.
       if (before.atMs === undefined && !before.isDue) this.update(from, { isDue: true });
       if (atMs > (before.atMs ?? -1)) this.update(from, { at: Object.fromEntries(at), atMs });
     } else if (!(keeper in known)) {
@@ -180,7 +175,7 @@ export class Contacts {
     const isSought = !isAtRelay && !this.isReader(peer);
     const isUnanswered = isSought || (!isAtRelay && tokens.length > 0);
     if (!hasMail && answers.length === 0 && (secret === undefined || !(isDue || isUnanswered))) return undefined;
-    // Release 0.7 shows where it reads only by answering.
+    // A record that release 0.7 saved does not say where the peer reads, so only an answer does.
     const knows = this.isReader(peer) || (hasOurs && !isSought && known.atMs !== undefined);
     return { secret, has: known.secret !== undefined, knows, tokens, answers };
   }

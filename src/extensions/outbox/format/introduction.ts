@@ -27,7 +27,6 @@ export interface RedemptionAnswer {
   readonly refused: string | null;
 }
 
-/** Release 0.7 knows none of these fields. */
 export interface MailFields {
   /** The tickets of the sender's mailed pokes, oldest first. */
   readonly pokes?: readonly Uint8Array[] | undefined;
@@ -48,7 +47,7 @@ export interface IntroductionContent extends MailFields {
   /** The tokens of the recipient's invites that the sender redeems. */
   readonly tokens: readonly Uint8Array[];
   readonly answers: readonly RedemptionAnswer[];
-  /** The relays at which the sender reads, and when that last changed. Release 0.7 knows none of these fields. */
+  /** The relays at which the sender reads, and when that last changed. A box that release 0.7 wrote has neither. */
   readonly at?: readonly (readonly [keeper: PeerId, reservationId: string])[] | undefined;
   readonly atMs?: number | undefined;
   /** No envelope of these chains up to these serials is for the recipient. */

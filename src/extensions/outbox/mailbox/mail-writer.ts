@@ -135,7 +135,7 @@ export class MailWriter {
   }
 }
 
-/** A box that is gone without a receipt may have been lost by the relay, or discarded by release 0.7. */
+/** A box that is gone without a receipt may have been lost by the relay. */
 function lacks(session: KeeperSession, to: PeerId, { at }: SentPoke): boolean {
   return !at.includes(session.keeper) || !session.hasIntroduced(to);
 }

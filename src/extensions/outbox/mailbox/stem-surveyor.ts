@@ -97,7 +97,7 @@ export class StemSurveyor {
   #survey(isRead: boolean): void {
     const { audiences, records } = this.#port;
     const accepted = this.#accepted;
-    const pals = audiences.targets.filter((pal) => records.contacts.takesMail(pal) && accepted?.has(pal) !== false);
+    const pals = audiences.targets.filter((pal) => records.contacts.isReader(pal) && accepted?.has(pal) !== false);
     this.#acceptedCount = accepted?.size ?? 0;
     const uploads = new Map(pals.map((pal) => [pal, this.#lastUploadMs(pal)]));
     this.#hasNews = false;

@@ -88,9 +88,7 @@ export class OutboxEraser {
     );
     const releases = await inParallel(this.#bodyKeys, BODY_WIDTH, (key) => session.releaseBody(key));
     const farewells = await inParallel(this.#writers, BODY_WIDTH, (peer) => this.#sayFarewell(session, peer));
-    const pushRefusal = await session.poke(PUSH_REGISTER, null);
-    // A relay of release 0.7 does not know this request.
-    if (pushRefusal !== undefined && pushRefusal !== 'forbidden') return false;
+    if ((await session.poke(PUSH_REGISTER, null)) !== undefined) return false;
     return [...(await Promise.all(writes)), ...releases, ...farewells].every(
       (refused) => refused === undefined || refused === 'not-yours' || refused === 'full',
     );

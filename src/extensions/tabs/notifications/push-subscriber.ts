@@ -15,10 +15,7 @@ const PROBLEMS = {
     'HEARSAY_BAD_CONFIG',
     'Notifications need a service worker, and none is active. Register one whose scope includes this page.',
   ],
-  'no-push': [
-    'HEARSAY_NOT_SUPPORTED',
-    'The first relay of `keepers` sends no pushes. Start it with --push. A relay of 0.7 or earlier needs an update.',
-  ],
+  'no-push': ['HEARSAY_NOT_SUPPORTED', 'The first relay of `keepers` sends no pushes. Start it with --push.'],
   'no-subscription': [
     'HEARSAY_UNREACHABLE',
     "The browser's push service does not answer. The browser may be offline, or have push turned off. Try again later.",

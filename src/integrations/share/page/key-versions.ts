@@ -1,6 +1,7 @@
 /**
- * `migrations` for the keys of `localStorage`, which a page reads before the log is open. Tabs of two releases write
- * them, so each key has a note of its version. The note has a checksum of the text, since 0.5 writes no notes.
+ * `migrations` for the keys of `localStorage`, which a page reads before the log is open. Tabs of two versions of
+ * the app write them, so each key has a note of its version. The note has a checksum of the text, since an app without
+ * `migrations` writes no notes.
  */
 import { provisionalId, type Converted } from '../../../extensions/replicas/state/provisional-ids.ts';
 import { store, storedKeys, storedText, type TrustedNews } from '../../stores/storage-patch.ts';

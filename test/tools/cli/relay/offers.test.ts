@@ -12,7 +12,7 @@ import { ManualClock } from '../../../support/clock.ts';
 import { once } from '../../../support/once.ts';
 import { newDatabase, sql } from '../../../support/postgres.ts';
 import { pause, until } from '../../../support/until.ts';
-import { ELEVENTH, unpack } from '../../../support/version.ts';
+import { PREVIOUS, unpack } from '../../../support/version.ts';
 
 const NO_RESERVATIONS = { reservations: new Map(), forget: () => undefined };
 
@@ -189,21 +189,24 @@ test('among 2,000 seekers, a round writes and reads only the bucket that has cha
   expect(b.rendezvous.offeredElsewhere.mock.calls).toEqual([[ANN]]);
 });
 
-test('an instance of 0.11 leaves the seekers of a running instance alone, and sweeps those of a dead one', async () => {
-  const folder = await once('registry-of-0.11', async (into) => {
-    await unpack(ELEVENTH, into);
+test('an instance of the previous release gets the seekers of a running instance, and sweeps those of a dead one', async () => {
+  const folder = await once('registry-of-previous', async (into) => {
+    await unpack(PREVIOUS, into);
     const entryPoints = [join(into, 'src/tools/cli/relay/cluster/registry.ts')];
     await build({ entryPoints, outfile: join(into, 'registry.mjs'), bundle: true, format: 'esm' });
   });
-  const { Registry: Earlier } = (await import(pathToFileURL(join(folder, 'registry.mjs')).href)) as {
-    Registry: new (...args: unknown[]) => Pick<Registry, 'round' | 'instances'>;
+  const { Registry: Previous } = (await import(pathToFileURL(join(folder, 'registry.mjs')).href)) as {
+    Registry: typeof Registry;
   };
   const { a, b, open, keys } = await newCluster();
   const warn = jest.fn();
-  const earlier = new Earlier(await open(), { token: 'e', url: 'ws://e' }, NO_RESERVATIONS, warn);
+  const rendezvous = { offeredElsewhere: jest.fn(), withdrawnElsewhere: jest.fn() };
+  const port = { server: NO_RESERVATIONS, rendezvous, clock: new ManualClock(), warn };
+  const earlier = new Previous(await open(), { token: 'e', url: 'ws://e' }, port);
   a.seekers.offer(ANN);
   await rounds(2 * DEAD_ROUNDS, a, earlier, b);
   expect([b.known(), (await keys()).length, earlier.instances, b.instances]).toEqual([[ANN], 4, 3, 3]);
+  expect(rendezvous.offeredElsewhere.mock.calls).toEqual([[ANN]]);
   await rounds(2 * DEAD_ROUNDS, earlier);
   expect([await keys(), warn.mock.calls]).toEqual([['i/e'], []]);
 });

@@ -52,7 +52,7 @@ export function written(store: StoreHead | undefined, writing: Writing): Change 
   return { head: { by: src, usedMs, isClosed: false, isOwned: true, chains }, clears, puts, isErasure };
 }
 
-/** The numbers have gaps, so the charge for each item is part of `itemBytes`. Release 0.6 computes the same size. */
+/** The numbers have gaps, so the charge for each item is part of `itemBytes`. */
 function chainAfter(before: Chain | undefined, { src, write, replaced, nowMs }: Writing): Chain {
   const sizeOf = (item: Uint8Array | undefined): number => (item?.length ? item.length + ITEM_BYTES : 0);
   const added = write.items.filter(([, bytes]) => bytes.length > 0);

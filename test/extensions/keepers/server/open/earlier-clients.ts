@@ -1,5 +1,5 @@
-/** Nodes of releases 0.4 and 0.5 with today's relay, on any database, over real sockets. */
-import { afterEach, describe, expect, test } from '@jest/globals';
+/** Nodes of the previous release with today's relay, on any database, over real sockets. */
+import { afterEach, expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import {
   createIdentity,
@@ -11,8 +11,7 @@ import {
 import { startRelayNode } from '../../../../../src/node/relay-node.ts';
 import type { CreateDatabase } from '../../../../store/keeper/compliance.ts';
 import { newDir } from '../../../../store/keeper/embedded.ts';
-import { FIFTH, FOURTH, versionOf } from '../../../../support/version.ts';
-import { expectExactBooks } from './harness.ts';
+import { PREVIOUS, versionOf } from '../../../../support/version.ts';
 
 const PHOTO = Uint8Array.from({ length: 100_000 }, (_, i) => i % 251);
 const opened: { close(): Promise<void> }[] = [];
@@ -77,38 +76,18 @@ function kept(group: Group): Promise<unknown> {
   return firstValueFrom(group.keepers$.pipe(filter(() => group.keepers.some(({ hasAll }) => hasAll))));
 }
 
-export function earlierClientsSuite(create: CreateDatabase): void {
-  describe.each([
-    ['0.4', FOURTH],
-    ['0.5', FIFTH],
-  ])('release %s', (_, commit) => {
-    test('its clients leave a key, a message and a file at one instance, and find them at another', async () => {
-      const trio = new Trio((await versionOf(commit)).createNode);
-      const connect = await create();
-      const options = relayOptions();
-      const start = async (): Promise<HearsayNode> => {
-        const database = closedLater(await connect());
-        return closedLater((await startRelayNode({ ...options, dir: newDir() }, {}, { database })).node);
-      };
-      const first = await start();
-      await trio.leaveNewsAt(first);
-      await first.close();
-      await trio.expectNewsAt(await start());
-    }, 120_000);
-
-    test('the directory of its relay is imported whole, and it then refuses that directory', async () => {
-      const earlier = await versionOf(commit);
-      const trio = new Trio(earlier.createNode);
-      const options = relayOptions();
-      const before = closedLater(await earlier.createNode(options));
-      await trio.leaveNewsAt(before);
-      await before.close();
-      const database = closedLater(await (await create())());
-      const after = closedLater((await startRelayNode(options, {}, { database })).node);
-      await expectExactBooks(database);
-      await trio.expectNewsAt(after);
-      await after.close();
-      await expect(earlier.createNode(options)).rejects.toMatchObject({ code: 'HEARSAY_NEWER_SCHEMA' });
-    }, 120_000);
+export function previousClientsSuite(create: CreateDatabase): void {
+  test('its clients leave a key, a message and a file at one instance, and find them at another', async () => {
+    const trio = new Trio((await versionOf(PREVIOUS)).createNode);
+    const connect = await create();
+    const options = relayOptions();
+    const start = async (): Promise<HearsayNode> => {
+      const database = closedLater(await connect());
+      return closedLater((await startRelayNode({ ...options, dir: newDir() }, {}, { database })).node);
+    };
+    const first = await start();
+    await trio.leaveNewsAt(first);
+    await first.close();
+    await trio.expectNewsAt(await start());
   });
 }

@@ -5,7 +5,7 @@ import { MUTED_ID_DIGITS, VISIBLE_MS, type PushRegistration, type PushTarget } f
 import { DAY_MS } from '../../store-rules.ts';
 import type { PushResult } from './push-sender.ts';
 
-/** Ids joined by commas, since each ring parses the record. Release 0.8 writes arrays, and reads both. */
+/** Ids joined by commas, since each ring parses the record. A record that release 0.8 saved has arrays. */
 type MutedIds = string | readonly string[];
 
 export interface Registered {
@@ -21,7 +21,7 @@ export interface Registered {
   readonly visibleUntilMs: number;
   /** The end of the pause after a push, of a back-off, or of an instance's claim. */
   readonly fromMs: number;
-  /** No visit brings the next request before this time. Release 0.8 lacks it. */
+  /** No visit brings the next request before this time. Absent in a record that release 0.8 saved. */
   readonly floorMs?: number;
   /** The pushes that a service has taken since the last visit, and the attempts at the next one. */
   readonly sent: number;

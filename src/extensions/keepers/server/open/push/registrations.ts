@@ -1,6 +1,6 @@
 /**
  * The records of Web Push. Each change is a compare-and-swap, with the indexes and the totals in the same commit. They
- * lie outside the range of heads, so that an instance of release 0.7 can share the database.
+ * lie outside the range of heads, whose scans expect only stores and mailboxes.
  *
  *     p/<device>                       a registration, as JSON
  *     q/<service>/<time>/<device>      indexes those with a push to send

@@ -1,4 +1,4 @@
-/** A rolling deploy from release 0.9: its relay and its users beside this release's, on one PostgreSQL. */
+/** A rolling deploy from the previous release: its relay and its users beside this release's, on one PostgreSQL. */
 import { symlinkSync, writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
@@ -11,7 +11,7 @@ import { next } from '../../../support/nodes.ts';
 import { once } from '../../../support/once.ts';
 import { newDatabase } from '../../../support/postgres.ts';
 import { ROOT } from '../../../support/sources.ts';
-import { NINTH, unpack, versionOf } from '../../../support/version.ts';
+import { PREVIOUS, unpack, versionOf } from '../../../support/version.ts';
 import { end, newDir } from '../processes.ts';
 import { SEED } from '../relay-process.ts';
 
@@ -24,7 +24,7 @@ const cleanups: (() => unknown)[] = [];
 afterEach(() => Promise.all(cleanups.splice(0).map((cleanup) => cleanup())));
 
 async function buildCommand(folder: string): Promise<void> {
-  await unpack(NINTH, folder);
+  await unpack(PREVIOUS, folder);
   const manifest = readFileSync(join(folder, 'package.json'), 'utf8').replace('bundled/command', 'tools/cli/command');
   writeFileSync(join(folder, 'package.json'), manifest.replace(/"\.\/dist\/(.*?)\.js"/g, '"./src/$1.ts"'));
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
@@ -38,8 +38,8 @@ async function instance(command: string, database: string) {
   const flags = ['--host', '127.0.0.1', '--port', `${port}`, '--instance-url', `ws://127.0.0.1:${port}`];
   const env = { HEARSAY_SEED: SEED, HEARSAY_DATABASE: database };
   const running = spawnModule(command, ['relay', '--json', '--store', '256MB', ...flags], undefined, env);
-  const { version } = JSON.parse(await running.line()) as { version?: string };
-  return Object.assign(running, { port, version });
+  await running.line();
+  return Object.assign(running, { port });
 }
 
 /** Like a page, the user cannot be dialled. */
@@ -65,13 +65,12 @@ function user(hearsay: typeof today, url: string) {
 
 test('users of both releases exchange items through the instances of both', async () => {
   const database = await newDatabase();
-  const old = await instance(join(await once('command-of-0.9', buildCommand), COMMAND), database);
+  const old = await instance(join(await once('command-of-previous', buildCommand), COMMAND), database);
   const current = await instance('src/tools/cli/bin.js', database);
-  expect([old.version, typeof current.version]).toEqual([undefined, 'string']);
   const balancer = await startRoundRobin([old.port]);
   cleanups.push(() => balancer.close());
   const url = `ws://127.0.0.1:${balancer.port}`;
-  const [ann, bob] = [user(today, url), user(await versionOf(NINTH), url)];
+  const [ann, bob] = [user(today, url), user(await versionOf(PREVIOUS), url)];
   const { id: annId } = await ann();
   const { id: bobId } = await bob(({ node }) => node.pals.meet(annId));
   await ann(({ node }) => node.pals.meet(bobId));
