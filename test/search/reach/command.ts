@@ -15,7 +15,7 @@ const USAGE = `Usage: npm run search -- --reach [options]
   --processes 2       how many run at once (default: one for each core)
   --shrink            prints a small plan for each seed that fails
   --log               prints each step, and each event of a node
-  --earlier           runs release 0.11 on each host, and demands as much of it
+  --earlier           runs the previous release on each host
   --mutant <name>     brings a fault back, and stops at the first seed that fails only with it
   --rooms <pages>,<rooms>[,<ms between arrivals>[,<ms afterwards>]]
                       measures an app of rooms at one relay, with the first seed`;

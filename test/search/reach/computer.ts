@@ -1,4 +1,4 @@
-/** A host with a disk, and a whole node on it: today's, or one of release 0.11. */
+/** A host with a disk, and a whole node on it: today's, or one of the previous release. */
 import { EventEmitter } from 'node:events';
 import type { Clock } from '../../../src/base/clock.ts';
 import { seededRandom } from '../../../src/base/random.ts';
@@ -34,7 +34,7 @@ export class Computer extends Host {
   readonly #publishers = new Map<string, (text: string) => Promise<unknown>>();
   #end: (() => void) | undefined;
 
-  /** @param isEarlier runs release 0.11, whatever the plan says */
+  /** @param isEarlier runs the previous release, whatever the plan says */
   constructor(plan: HostPlan, internet: Internet, isEarlier = false) {
     super(plan, internet.hosts.length);
     internet.hosts.push(this);

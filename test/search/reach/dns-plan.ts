@@ -30,11 +30,11 @@ const RESOLVERS: readonly ResolverPlan[] = [
   { silentMs: 90_000 },
 ];
 
-/** A browser resolves names by itself, and so does the transport of an earlier release. */
+/** A browser resolves names by itself. */
 function withResolvers(plan: Plan, random: Random): Plan {
   const drawn = (host: HostPlan): HostPlan => {
     const resolver = RESOLVERS[random.below(2 * RESOLVERS.length)];
-    return resolver === undefined || host.kind === 'page' || host.isEarlier === true ? host : { ...host, resolver };
+    return resolver === undefined || host.kind === 'page' ? host : { ...host, resolver };
   };
   return { ...plan, hosts: plan.hosts.map(drawn) };
 }
@@ -57,8 +57,8 @@ function withReplicas(plan: Plan, random: Random): Plan {
 }
 
 /** A client reaches any one of the replicas, so each must serve it as the first does. A reservation is at one alone. */
-function canBeReplicated({ dns, server, topics, isEarlier, relaysForAnybody }: HostPlan): boolean {
+function canBeReplicated({ dns, server, topics, relaysForAnybody }: HostPlan): boolean {
   const ways = Object.values(topics);
   const forwardsAll = ways.length > 0 && ways.every((way) => way === 'both');
-  return dns !== undefined && server === 'node' && forwardsAll && isEarlier !== true && relaysForAnybody !== true;
+  return dns !== undefined && server === 'node' && forwardsAll && relaysForAnybody !== true;
 }

@@ -1,6 +1,5 @@
 /**
  * Who can reach whom, by the manual. It reads the plan and what the steps did, and imports nothing from `src`.
- * A path counts only if each of its nodes, and each node that introduces or relays on it, runs the present release.
  */
 import type { HostPlan, Plan } from './plan.ts';
 
@@ -18,13 +17,13 @@ export class Oracle<Party extends AnyParty> {
   readonly #friends: [Party, Party][] = [];
 
   constructor(parties: readonly Party[]) {
-    this.#parties = parties.filter(isPresent);
+    this.#parties = parties;
   }
 
   /** The members that must get a message of `author`. */
   audience(topic: string, author: Party): readonly Party[] {
     const members = this.#parties.filter(({ isOpen, plan }) => isOpen && topic in plan.topics);
-    const reached = new Set(isPresent(author) ? [author] : []);
+    const reached = new Set([author]);
     for (const from of reached)
       if (from === author ? from.plan.topics[topic] !== 'hear' : from.plan.topics[topic] === 'both')
         for (const to of members)
@@ -64,7 +63,7 @@ export class Oracle<Party extends AnyParty> {
 
   canInvite(host: Party, guest: Party): boolean {
     const isNew = !this.#friends.some((pair) => pair.includes(host) && pair.includes(guest));
-    const areOn = [host, guest].every((party) => party.isOn && isPresent(party));
+    const areOn = [host, guest].every((party) => party.isOn);
     return host !== guest && areOn && isNew && (dials(guest, host) || this.#viaRelay(host));
   }
 
@@ -100,10 +99,6 @@ export class Oracle<Party extends AnyParty> {
 
 function dials({ plan: from }: AnyParty, { plan: to }: AnyParty): boolean {
   return to.kind === 'public' || (to.kind !== 'page' && to.site === from.site);
-}
-
-function isPresent({ plan }: AnyParty): boolean {
-  return plan.isEarlier !== true;
 }
 
 /** "A stranger cannot make your node dial a private address", unless its options name one in that range. */

@@ -23,7 +23,7 @@ export interface HostPlan {
   /** The servers that it names: in `createNode`, or with `namesInJoin` in `join`. */
   readonly bootstrap: readonly string[];
   readonly namesInJoin?: boolean;
-  /** It runs release 0.11. */
+  /** It runs the previous release. */
   readonly isEarlier?: boolean;
   /** A name that starts with `app` is a wrapped app, and any other a topic of `node.join`. */
   readonly topics: Readonly<Record<string, Way>>;
@@ -257,7 +257,7 @@ function drawSteps(choices: Choices, { setUp, hasRelay, servers, users }: Networ
 
 function earlyInvites(seed: number, hosts: readonly HostPlan[]): readonly Step[] {
   const { oneOf } = new Choices(seededRandom(`early invites ${seed}`));
-  const relays = hosts.filter(({ server, isEarlier }) => server === 'relay' && isEarlier !== true);
+  const relays = hosts.filter(({ server }) => server === 'relay');
   return relays.map(({ name: host }) => ({ do: 'earlyInvite', host, kind: oneOf(...KINDS) }));
 }
 

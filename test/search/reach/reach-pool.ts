@@ -1,11 +1,10 @@
-/** Bundles the search of reach, with the sources of release 0.11 beside today's. */
+/** Bundles the search of reach, with the sources of the previous release beside today's. */
 import { INVARIANTS } from '../invariants.ts';
-import { Pool, type Change } from '../pool.ts';
+import { EARLIER_RELEASE, Pool, type Change } from '../pool.ts';
 import type { Job, Result } from './worker.ts';
 
 export type ReachPool = Pool<Job, Result>;
 
-const RELEASE = 'c6d27ca7';
 /** 2,000 pages take minutes of CPU. */
 const PROGRAM = { entry: 'reach/worker.ts', patienceMs: 30 * 60_000 };
 
@@ -28,5 +27,5 @@ const SEAMS: readonly Change[] = [
 /** @param changes make a mutant */
 export function openReach(root: string, changes: readonly Change[] = INVARIANTS): Promise<ReachPool> {
   const ofRelease = SEAMS.map((seam) => ({ ...seam, isOfRelease: true }));
-  return Pool.open<Job, Result>(root, [...SEAMS, ...ofRelease, ...changes], RELEASE, PROGRAM);
+  return Pool.open<Job, Result>(root, [...SEAMS, ...ofRelease, ...changes], EARLIER_RELEASE, PROGRAM);
 }

@@ -19,7 +19,7 @@ test.each(SEEDS)('in network %i, whoever the manual connects gets a line', async
   expect(outcome?.violation).toBeUndefined();
 });
 
-test('the seeds draw partitions, and release 0.11 as a user, a member and a relay', () => {
+test('the seeds draw partitions, and the previous release as a user, a member and a relay', () => {
   const plans = SEEDS.map(draw);
   const earlier = plans.flatMap(({ hosts }) => hosts.filter(({ isEarlier }) => isEarlier));
   expect(new Set(earlier.map(({ server }) => server))).toEqual(new Set([undefined, 'node', 'relay']));
@@ -73,13 +73,13 @@ describe('pages at a relay', () => {
     { who: 'the earlier page', earlier: 'Ann' },
     { who: 'the later page', earlier: 'Bob' },
     { who: 'the relay', earlier: 'S' },
-  ])('room mates meet beside twenty other rooms if $who runs 0.11', async ({ earlier }) => {
+  ])('room mates meet beside twenty other rooms if $who runs the previous release', async ({ earlier }) => {
     const hosts = [RELAY, ...others, ann, bob].map((host) => ({ ...host, isEarlier: host.name === earlier }));
     const log = await logOf(hosts, [...hosts.flatMap(arrive), { do: 'wait', ms: 15_000 }]);
     expect([hasMet(log, 'Ann'), hasMet(log, 'Bob')]).toEqual([true, true]);
   });
 
-  test('a page of 0.11 gets into a room whose pages all have enough neighbours', async () => {
+  test('a page of the previous release gets into a room whose pages all have enough neighbours', async () => {
     const mates = [1, 2, 3, 4].map((at) => user(`M${at}`, 'page', 100 + at));
     const hosts = [RELAY, ...others, ...mates, { ...bob, isEarlier: true }];
     expect(hasMet(await logOf(hosts, [...hosts.flatMap(arrive), { do: 'wait', ms: 15_000 }]), 'Bob')).toBe(true);

@@ -14,7 +14,7 @@ export interface Rooms {
   readonly gapMs: number;
   /** How long it runs after the last arrival. */
   readonly afterMs: number;
-  /** All run release 0.11. */
+  /** All run the previous release. */
   readonly isEarlier?: boolean;
 }
 

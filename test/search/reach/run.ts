@@ -19,7 +19,7 @@ const MAX_AUTHORS = 6;
 
 export interface RunOptions {
   readonly isLogged?: boolean;
-  /** Each host runs release 0.11, of which the oracle is not told. */
+  /** Each host runs the previous release. */
   readonly isEarlier?: boolean;
 }
 
