@@ -1,5 +1,6 @@
 /**
- * Measures how the cost of `hearsay relay --store` depends on what it holds, beside release 0.5, on Linux:
+ * Measures how the cost of `hearsay relay --store` depends on what it holds, on Linux. Release 0.5 only begins the
+ * directories, which this release converts:
  *
  *     npm run bench -- relay-store --baseline <a built 0.5> [--postgres] [--cache <dir>] [start] [requests] [take-back]
  *
@@ -42,8 +43,6 @@ const { values: flags, positionals } = parseArgs({
   },
 });
 if (flags.baseline === '') throw new Error('Name a built checkout of release 0.5 with --baseline.');
-/** @type {readonly System[]} */
-const ON_DISK = ['0.5', 'embedded'];
 const STARTS = {
   empty: { families: 0, items: 300, bytes: 450 },
   '100,000 small families': { families: 100_000, items: 4, bytes: 450 },
@@ -134,25 +133,22 @@ function spread(values, digits) {
 }
 
 async function start() {
-  for (const system of ON_DISK)
-    for (const [name, shape] of Object.entries(STARTS)) {
-      if (system === '0.5' && shape.families > 16_384) continue; // It holds no more sealed boxes.
-      const dir = await filled(system, shape);
-      const [cpu, ram] = /** @type {[number[], number[]]} */ ([[], []]);
-      for (let round = 0; round < (system === '0.5' ? 1 : ROUNDS); round += 1) {
-        const relay = await startRelay(system, dir).catch(() => undefined);
-        cpu.push(relay?.cpuMs() ?? NaN);
-        ram.push(relay?.mib() ?? NaN);
-        await relay?.stop();
-      }
-      const result = cpu.includes(NaN) ? 'failed' : `${spread(cpu, 0)} ms, ${spread(ram, 0)} MiB`;
-      console.log(`start, ${system}, ${name}: ${result}`);
+  for (const [name, shape] of Object.entries(STARTS)) {
+    const dir = await filled('embedded', shape);
+    const [cpu, ram] = /** @type {[number[], number[]]} */ ([[], []]);
+    for (let round = 0; round < ROUNDS; round += 1) {
+      const relay = await startRelay('embedded', dir);
+      cpu.push(relay.cpuMs());
+      ram.push(relay.mib());
+      await relay.stop();
     }
+    console.log(`start, ${name}: ${spread(cpu, 0)} ms, ${spread(ram, 0)} MiB`);
+  }
 }
 
 /** @param {System} system @param {number} families */
 async function busyRelay(system, families) {
-  const dir = copyOf(await filled(system === '0.5' ? system : 'embedded', { families, items: 4, bytes: 450 }));
+  const dir = copyOf(await filled('embedded', { families, items: 4, bytes: 450 }));
   const server = system === 'PostgreSQL' ? await postgresWith(dir) : undefined;
   const relay = await startRelay(system, server?.url ?? dir);
   await relay.settle();
@@ -192,14 +188,13 @@ async function busyRelay(system, families) {
 }
 
 async function requests() {
-  await busyRelay('0.5', 1_000);
   for (const families of [1_000, 100_000]) await busyRelay('embedded', families);
   if (flags.postgres) for (const families of [1_000, 100_000]) await busyRelay('PostgreSQL', families);
 }
 
-/** @param {System} system */
-async function takeBackAt(system) {
-  const relay = await startRelay(system, copyOf(await filled(system, { families: 100, items: 32, bytes: 32_000 })));
+async function takeBacks() {
+  const dir = copyOf(await filled('embedded', { families: 100, items: 32, bytes: 32_000 }));
+  const relay = await startRelay('embedded', dir);
   const user = await connectUser(relay.port);
   const written = [];
   for (let family = 0; family < ROUNDS; family += 1) {
@@ -211,13 +206,9 @@ async function takeBackAt(system) {
     await relay.settle();
     written.push((relay.written() - before) / 1e6);
   }
-  console.log(`a take-back beside 100 MB, ${system}: ${spread(written, 1)} MB written`);
+  console.log(`a take-back beside 100 MB: ${spread(written, 1)} MB written`);
   await user.close();
   await relay.stop();
-}
-
-async function takeBacks() {
-  for (const system of ON_DISK) await takeBackAt(system);
 }
 
 for (const [name, measure] of Object.entries({ start, requests, 'take-back': takeBacks }))
