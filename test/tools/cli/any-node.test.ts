@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { createNode, defineMarks, fact, withGossip, type Agent, type NodeEvent } from '../../../src/index.ts';
-import { gossiper } from '../../../src/node/topics/gossiper.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { run } from './command.ts';
 import { newDir } from './processes.ts';
@@ -77,23 +76,6 @@ test("only an admin can read and change the config of a peer's own app", async (
   await using plain = await administered(withGossip({}, { marks, hops: 2 }));
   for (const args of [['get'], ['set', 'hops', '5']]) expect(await plain.askAsPal(...args)).toMatchObject(FORBIDDEN);
   expect((await plain.askAsAdmin('get', 'hops')).output).toEqual(['hops 2']);
-});
-
-/** Closes the wrapper's path for the config, as in release 9ff840f. */
-function asIn9ff840f(agent: Agent): Agent {
-  return { ...agent, open: { ...agent.open, paths: agent.open!.paths!.filter((path) => path !== '/~/gossip/config') } };
-}
-
-test('an admin reads the config of `hearsay up` from a peer that runs 9ff840f', async () => {
-  await using nodes = await administered(asIn9ff840f(gossiper({ hops: 4 }, () => undefined)));
-  expect((await nodes.askAsAdmin('get', 'hops')).output).toEqual(['hops 4']);
-  expect(await nodes.askAsPal('get')).toMatchObject(FORBIDDEN);
-});
-
-test('a change succeeds at an app under 9ff840f, which lets no peer read its config', async () => {
-  await using nodes = await administered(asIn9ff840f(withGossip({}, { marks, hops: 2 })));
-  expect(await nodes.askAsAdmin('set', 'hops', '3')).toEqual({ code: 0, output: ['hops 3'], errors: [] });
-  expect(await nodes.askAsAdmin('get')).toMatchObject(FORBIDDEN);
 });
 
 test('only the owner can open the socket, and it is gone once the node has closed', async () => {

@@ -13,7 +13,7 @@ export function isCheckpoint({ part }: DiskPart): boolean {
 
 /**
  * Restores an exchange as a node does.
- * @param usesCheckpoint `false`: it replays all parts, as release 9ff840f does
+ * @param usesCheckpoint `false`: it replays all parts
  * @returns the number of parts that it read
  */
 export function restoreFrom(exchange: Exchange<RelayTerms>, disk: readonly DiskPart[], usesCheckpoint = true): number {
