@@ -41,7 +41,7 @@ export class EphemeralLimiter {
     this.#shares.set(device, share);
     keepNewest(this.#shares, MAX_DEVICES);
     if (share.budget.refill(nowMs) < 1 || number < nowMs - OLD_MS) return false;
-    // After a correction of its clock, a device's numbers fall if it lacks its saved one, as on an old copy of its data.
+    // After a correction of its clock, a device's numbers fall if it lacks its saved one, as on an old copy.
     const isSetBack = number < share.first - LATE_MS && isNow(number, nowMs);
     if (!isSetBack && !isInTurn(number, share, nowMs)) return false;
     if (isSetBack) Object.assign(share, { first: number, last: number });

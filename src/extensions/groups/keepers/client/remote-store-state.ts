@@ -91,7 +91,7 @@ export interface RemoteStore {
   isOld: boolean;
   /** True if an upgrade overtook this old store. Only shared data are read from it, and none counts as uploaded. */
   readonly isBeforeUpgrade?: boolean;
-  /** True for an archive or an old store of protocol v1. It also supplies the signed data, which no other core reads. */
+  /** True for an archive or an old store of protocol v1. It also supplies signed data, which no other core reads. */
   readonly isOfV1?: boolean;
   /**
    * True for an old store whose key never counted here, as when this device has removed the key's maker. Only signed

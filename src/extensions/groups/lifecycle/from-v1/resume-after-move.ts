@@ -1,4 +1,4 @@
-/** The part of the move from protocol v1 that needs the running group. After a failed write, the next start repeats it. */
+/** The part of the move from protocol v1 that needs the running group. The next start repeats a failed write. */
 import { filter, take } from 'rxjs';
 import { isConfirmed } from '../../../../base/confirmed-clock.ts';
 import type { GroupCore } from '../../core/group-core.ts';
