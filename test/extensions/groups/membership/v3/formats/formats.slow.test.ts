@@ -43,9 +43,9 @@ test("the second implementation finds a group's messages in the backup of a real
   const { data, words } = await node.me.backup();
 
   type Saved = Record<string, Record<string, Buffer>>;
-  const opened = openBackup(Buffer.from(data), words) as { content: { saved: Saved } };
-  expect(opened).toMatchObject({ groupProtocol: 3, content: { name: 'Ann', pals: [] } });
-  const { saved } = opened.content;
+  const opened = openBackup(Buffer.from(data), words) as { backup: { content: { saved: Saved } } };
+  expect(opened).toMatchObject({ dataFormat: 7, backup: { groupProtocol: 3, content: { name: 'Ann', pals: [] } } });
+  const { saved } = opened.backup.content;
   expect(decode(saved['hearsay/me']!['group']!)).toMatchObject({ purpose: 'me', rules: 2 });
   const { creator, secret } = decode(saved['groups']!['group/club']!) as { creator: string; secret: Buffer };
   const values = saved[agentName({ creator, secret: secret.toString('hex') })]!;

@@ -285,7 +285,10 @@ export const REFERENCE: Implementation = {
       [agentName(input)]: { roll: encode([add, agree]) },
     };
     const book = encode({ version: 1, entries: [], topics: [] });
-    const content = encode({ groupProtocol: 3, content: { name, spare, saved, pals: [], book } });
+    const content = encode({
+      dataFormat: 7,
+      backup: { groupProtocol: 3, content: { name, spare, saved, pals: [], book } },
+    });
     const key = backupKey(input.words, salt);
     const body = join(BACKUP_HEADER, salt, aead(key, ZERO_NONCE, BACKUP_HEADER, content));
     return { content: hex(content), key: hex(key), file: hex(join(body, sha256(body))) };
