@@ -1,49 +1,71 @@
 /** examples/lend, opened on the offers and settings that its page of 0.7 has saved. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterAll, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
-import { createNode, defineMarks, withGossip, type HearsayNode } from '../../src/index.ts';
+import { systemClock } from '../../src/base/clock.ts';
+import { createNode, defineMarks, withGossip, wsTransport, type NodeOptions } from '../../src/index.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
+import { findChromium, openBrowser, type Tab } from '../browser/chromium.ts';
+import { enter, find, press, ROOT, serveFiles, withFonts } from '../browser/shared-page.ts';
+import { SetClock } from '../support/clock.ts';
 import { next } from '../support/nodes.ts';
-import { SEVENTH, unpack } from '../support/version.ts';
-import { findChromium, type Tab } from './chromium.ts';
-import { enter, find, openSite, press, ROOT, type Site } from './shared-page.ts';
+import { thaw } from './pages-site.ts';
 
 declare const document: { querySelectorAll(selector: string): Iterable<{ readonly textContent: string }> };
 
 const chromium = await findChromium();
-const nodes: HearsayNode[] = [];
-let [site, folder] = [] as unknown as [Site, string];
+const clock = new SetClock(systemClock);
+const opened: { close(): unknown }[] = [];
+afterAll(async () => {
+  for (const one of opened.reverse()) await one.close();
+});
 
-/** Without the service worker, so that a reload gets the new page. */
-async function deploy(root: string): Promise<void> {
+async function start(options: NodeOptions) {
+  const node = await createNode({
+    store: new MemoryLevel(),
+    identity: createIdentity(),
+    clock,
+    direct: false,
+    ...options,
+  });
+  opened.push(node);
+  return node;
+}
+
+/** Opens today's page on the fixture, with a new relay and without the service worker. */
+async function openPage() {
+  const files = new Map<string, string | Uint8Array>([['/', '']]);
+  const [browser, host] = [await openBrowser(withFonts(chromium!)), await serveFiles(files)];
+  opened.push(browser, host);
+  const tab = await browser.open(host.url, 'Ann');
+  const { expected, offMs, prelude } = await thaw<readonly string[]>(tab, '0.7', 'page-lend');
+  clock.jump(offMs);
+  const { addresses } = await start({
+    listen: 'ws://127.0.0.1:0',
+    transports: [wsTransport({ origins: ['*'] })],
+    relay: 'anybody',
+    storeForFriends: false,
+    storeForAnybody: { maxBytes: 2 ** 26 },
+  });
+  const relay = new URL(addresses[0]!).origin;
   const { buildSite } = (await import(`${ROOT}examples/lend/build.mjs`)) as {
     buildSite: (relay: string, options: object) => Promise<Map<string, Uint8Array>>;
   };
-  const files = await buildSite(site.relay.url, {
-    entryPoints: { page: join(root, 'examples/lend/src/main.tsx') },
-    alias: { hearsay: join(root, 'src/index.ts'), 'hearsay/react': join(root, 'src/integrations/react.ts') },
-    tsconfig: join(root, 'config/tsconfig.browser.json'),
-    nodePaths: [`${ROOT}node_modules`],
+  const site = await buildSite(relay, {
+    alias: { hearsay: `${ROOT}src/index.ts`, 'hearsay/react': `${ROOT}src/integrations/react.ts` },
+    tsconfig: `${ROOT}config/tsconfig.browser.json`,
+    banner: { js: prelude },
+    splitting: false,
   });
-  for (const [name, content] of files) site.files.set(`/${name.replace('index.html', '')}`, content);
-  site.files.set('/service-worker.js', '');
+  for (const [name, content] of site) files.set(`/${name.replace('index.html', '')}`, content);
+  files.set('/service-worker.js', '');
+  await tab.reload();
+  return { tab, relay, expected };
 }
 
 /** @returns a function that waits for an offer, and gives the most hops with which each offer has come */
-async function friendOf(tab: Tab, name: string) {
-  const node = await createNode({
-    name,
-    store: new MemoryLevel(),
-    identity: createIdentity(),
-    keepers: [site.relay.url],
-    outbox: true,
-    direct: false,
-  });
-  nodes.push(node);
+async function friendOf(tab: Tab, name: string, relay: string) {
+  const node = await start({ name, keepers: [relay], outbox: true, listen: false });
   const schema = z.looseObject({ id: z.string(), what: z.string() });
   const marks = defineMarks({ offer: { schema, signed: true, key: 'id', ttlMs: 30 * 86_400_000 } });
   const app = await node.run('lend', withGossip({}, { marks }));
@@ -82,39 +104,15 @@ async function offer(tab: Tab, what: string): Promise<void> {
 }
 
 (chromium === undefined ? describe.skip : describe)('the page for lending, after an update from 0.7', () => {
-  beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'hearsay-lend-'));
-    site = await openSite(chromium!);
-    await unpack(SEVENTH, folder, 'examples/lend', 'config', 'tsconfig.json');
-  });
-  afterAll(async () => {
-    await Promise.all(nodes.map((node) => node.close()));
-    await site.close();
-    rmSync(folder, { recursive: true });
-  });
-
   test('keeps the setting until the user lifts it, and no earlier offer goes further, edited or not', async () => {
-    await deploy(folder);
-    const ann = await site.browser.open(site.url, 'Ann');
-    await enter(ann, '.welcome input', 'Ann');
-    const bob = await friendOf(ann, 'Bob');
+    const { tab: ann, relay, expected } = await openPage();
+    await press(ann, 'Lend', 'nav');
+    await find(ann, '.card b');
+    expect(await texts(ann, '.card b')).toEqual(expected.toReversed());
+    const bob = await friendOf(ann, 'Bob', relay);
     await press(ann, 'Bob');
     await choose(ann, 'Family');
     await ann.press('Escape');
-    await offer(ann, 'Tent');
-    await offer(ann, 'Drill');
-    for (const [reach, what] of [
-      ['My friends', 'Keys'],
-      ['Only Family', 'Car'],
-    ] as const) {
-      await press(ann, 'Reach', 'nav');
-      await choose(ann, reach);
-      await offer(ann, what);
-    }
-    await find(ann, '.status', 'All sent');
-
-    await deploy(ROOT);
-    await ann.reload();
     await press(ann, 'Lend', 'nav');
     await press(ann, 'Offer something');
     await find(ann, '.choice:has(:checked)', 'Only Family');
@@ -131,11 +129,14 @@ async function offer(tab: Tab, what: string): Promise<void> {
       await closed(ann);
       await find(ann, '.taken b', what);
     }
+    await ann.reload();
+    await press(ann, 'Lend', 'nav');
+    await find(ann, '.card b');
     expect((await texts(ann, '.card b, .audience')).join()).toBe(
       'Ladder,One step further,Drill,Friends of friends,Car,Only Family,Keys,My friends,Tent,Friends of friends',
     );
 
-    const cat = await friendOf(ann, 'Cat');
+    const cat = await friendOf(ann, 'Cat', relay);
     await offer(ann, 'Last');
     const open = { Tent: 2, Drill: 2, Keys: 1, Ladder: 3, Last: 2 };
     expect(await cat(...Object.keys(open))).toEqual(open);
