@@ -17,7 +17,7 @@ import { longLogs, objects, skippedText } from './scenes/objects.ts';
 import { outbox } from './scenes/outbox.ts';
 import { upgrades } from './scenes/upgrades.ts';
 import { groups, groupsOfV2 } from './scenes/groups.ts';
-import { keeper, keeperOfV1 } from './scenes/keeper.ts';
+import { keeper, keeperOfV1, rotation } from './scenes/keeper.ts';
 
 const SCENES: readonly Scene[] = [
   friends,
@@ -26,6 +26,7 @@ const SCENES: readonly Scene[] = [
   groupsOfV2,
   keeper,
   keeperOfV1,
+  rotation,
   upgrades,
   joins,
   personalLink,

@@ -53,6 +53,7 @@ describe.each(releasesOf(devices))('devices of $name', ({ name, minor }) => {
       const group = await stored(node, title);
       await expectSoon(() => linesOf(group), history);
     }
+    await expectSoon(async () => (await phone.view()).config, expected.views.ann.config);
     const view = await ann.view();
     expect(view.devices).toEqual(expected.views.ann.devices);
     await nodes.stopAll();
@@ -100,9 +101,9 @@ test('a new backup has an app that last ran under 0.2', async () => {
 test.each(releasesOf(deviceOfSecond))(
   'a device of 0.2 gets the group that $name had hidden from it, and no notice',
   async ({ name }) => {
-    const { nodes, expected } = openFixture<{ readonly names: readonly string[] }>(name, 'device-of-0.2');
+    const { nodes } = openFixture(name, 'device-of-0.2');
     const phone = await nodes.start('ann-phone');
-    expect(phone.me.devices.map((device) => withoutHostname(device.name)).sort()).toEqual(expected.names);
+    expect(phone.me.devices.map((device) => withoutHostname(device.name))).toEqual(['laptop', 'laptop']);
     await nodes.start('ann');
     await expectSoon(() => phone.groups, ['trip']);
     const trip = await stored(phone);

@@ -59,7 +59,8 @@ describe.each(releasesOf(friends))('friends of $name', ({ name, minor }) => {
     const { nodes } = openFixture<FrozenFriends>(name, 'friends');
     const bob = await nodes.start('bob');
     const album = await runLines(nodes.library, bob, 'album', ['caption', 'photo']);
-    await expectSoon(() => album.all(), ['look', 'a sunset']);
+    // Data format 2 has a message in an encoding from before 0.1.
+    await expectSoon(() => album.all(), minor >= 1 ? ['look', 'a sunset'] : ['look']);
 
     const his = await bob.join({ name: 'news' });
     const hers = await (await nodes.start('eve')).join({ name: 'news', bootstrap: bob.addresses });

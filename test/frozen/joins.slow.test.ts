@@ -6,7 +6,7 @@ import { expectSoon, openFixture, releasesOf, stored } from './open-fixture.ts';
 
 test.each(releasesOf(joins))(
   'a leave, a waiting join and a link for any member of $name complete',
-  async ({ name }) => {
+  async ({ name, minor }) => {
     const { nodes, expected } = openFixture<FrozenJoins>(name, 'joins');
     const lines = [...STOPS.map((stop) => `Ann: ${stop}`), 'Cat: goodbye'];
     const atAnn = await stored(await nodes.start('ann'));
@@ -14,16 +14,19 @@ test.each(releasesOf(joins))(
     expect((await nodes.start('cat')).groups).toEqual([]);
     await expectSoon(() => [linesOf(atAnn), namesOf(atAnn)], [lines, ['Ann', 'Dan']]);
 
-    const bob = await nodes.start('bob');
-    await expectSoon(() => bob.groups, ['trip']);
-    const atBob = await stored(bob);
-    await expectSoon(() => linesOf(atBob), lines.slice(-RETAINED));
-    await expectSoon(() => [linesOf(atDan), namesOf(atDan)], [lines, ['Ann', 'Bob', 'Dan']]);
+    const names = ['Ann', ...(minor >= 4 ? ['Bob'] : []), 'Dan'];
+    if (minor >= 4) {
+      const bob = await nodes.start('bob');
+      await expectSoon(() => bob.groups, ['trip']);
+      const atBob = await stored(bob);
+      await expectSoon(() => linesOf(atBob), lines.slice(-RETAINED));
+    }
+    await expectSoon(() => [linesOf(atDan), namesOf(atDan)], [lines, names]);
     await nodes.stop('ann', 'bob');
     await (await nodes.start('eve')).accept(expected.anyMember);
     await nodes.stopAll();
 
     const again = await stored(await nodes.start('dan'));
-    expect([linesOf(again), namesOf(again)]).toEqual([lines, ['Ann', 'Bob', 'Dan', 'Eve']]);
+    expect([linesOf(again), namesOf(again)]).toEqual([lines, [...names, 'Eve']]);
   },
 );

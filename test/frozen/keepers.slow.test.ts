@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { RELAY } from '../../scripts/freeze/nodes.ts';
 import { personalLink, RECIPE, type FrozenPersonalLink } from '../../scripts/freeze/scenes/joins.ts';
-import { keeper, keeperOfV1, KEPT_PLAN, type FrozenKeeper } from '../../scripts/freeze/scenes/keeper.ts';
-import { linesOf, openText, viewOfGroup } from '../../scripts/freeze/views.ts';
+import { keeper, keeperOfV1, KEPT_PLAN, rotation, type FrozenKeeper } from '../../scripts/freeze/scenes/keeper.ts';
+import { linesOf, namesOf, openText, viewOfGroup } from '../../scripts/freeze/views.ts';
 import * as yjs from '../../src/integrations/yjs/index.ts';
 import { expectSoon, fixturesOf, openFixture, releasesOf, stored } from './open-fixture.ts';
 
@@ -35,6 +35,25 @@ test.each(fixturesOf(keeper, keeperOfV1))(
     await nodes.stopAll();
 
     await expectSoon((await visit('bob')).contents, contents);
+  },
+);
+
+test.each(releasesOf(rotation))(
+  'a rotation of $name that waited for the keeper reaches a member there',
+  async ({ name }) => {
+    const { nodes } = openFixture(name, 'rotation');
+    await nodes.start('kim');
+    const atAnn = await stored(await nodes.start('ann'));
+    await expectSoon(() => atAnn.keepers.some(({ hasAll }) => hasAll), true);
+    await nodes.stop('ann');
+    const atBob = await stored(await nodes.start('bob'));
+    await expectSoon(
+      () => [linesOf(atBob), namesOf(atBob)],
+      [
+        ['Ann: one', 'Ann: under the new key'],
+        ['Ann', 'Bob'],
+      ],
+    );
   },
 );
 

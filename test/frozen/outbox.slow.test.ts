@@ -87,6 +87,8 @@ describe.each(releasesOf(outbox))('outboxes of $name', ({ name, minor }) => {
     const restored = await start('bob-restored', { backup: readBackup(nodes.folder, 'bob') });
     expect(restored.view()).toEqual(expected.views.bob);
     await restored.lines.say('restored');
+    // 0.7 has not recorded which friends have added the user, so the line waits for their answers.
+    if (minor === 7) expect(restored.lines.app.status.unanswered).toBe(2);
     await nodes.stopAll();
     await nodes.start('relay', RELAY);
     const [ann] = [await start('ann'), await start('bob-restored')];

@@ -1,7 +1,6 @@
 /** The migration of a directory of 0.3, whose objects have long logs among friends and in a group. */
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { Level } from 'level';
 import type { Nodes } from '../../scripts/freeze/nodes.ts';
 import { runShared } from '../../scripts/freeze/scenes/objects.ts';
 import { openFixture, stored } from '../frozen/open-fixture.ts';
@@ -13,15 +12,6 @@ async function contentsOf(nodes: Nodes): Promise<unknown> {
   await nodes.stopAll();
   return view;
 }
-
-test('the blocks and segments of its logs become cold', async () => {
-  const { nodes, expected } = openFixture('0.3', 'long-logs');
-  expect(await contentsOf(nodes)).toEqual(expected);
-  const db = new Level(join(nodes.folder, 'ann/db'));
-  const cold = (await db.keys({ gte: 'c', lt: 'd' }).all()).map((key) => key.replaceAll('\0', ''));
-  await db.close();
-  expect(['block/', 'segment/'].map((kind) => cold.filter((key) => key.includes(kind)).length)).toEqual([4, 4]);
-});
 
 test('a directory opens whole after a kill at each write of its migration', async () => {
   let writes = 0;

@@ -105,10 +105,9 @@ export const deviceOfSecond: Scene = {
     const nodes = new Nodes(await load('index'), folder);
     const ann = await nodes.start('ann');
     const phone = await linked(nodes, 'ann-phone', ann, await (await under('0.2')).load('index'));
-    const names = ann.me.devices.map(({ name }) => name).sort();
     await (await ann.group('trip')).send('hidden from the phone');
     await until(() => phone.me.devices.some(({ name }) => name.includes('update hearsay')));
     await nodes.stopAll();
-    return { names };
+    return {};
   },
 };

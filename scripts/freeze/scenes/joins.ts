@@ -13,7 +13,10 @@ export const STOPS: readonly string[] = numbered('stop', 6);
 /** The messages that Bob's waiting join is to retain. */
 export const RETAINED = 2;
 
-/** While Ann and Dan were offline, Bob has accepted Ann's invite to `trip`, and Cat has written "goodbye" and left. */
+/**
+ * While Ann and Dan were offline, Cat has written "goodbye" and left `trip`. From 0.4 on, Bob has accepted an invite
+ * to it, and waits for Ann.
+ */
 export const joins: Scene = {
   name: 'joins',
   isFor: ({ minor }) => minor >= 3,
@@ -32,7 +35,8 @@ export const joins: Scene = {
     const retention = { messages: RETAINED };
     const limits =
       minor <= 12 ? { keep: retention, files: { keep: 2 ** 20 } } : { retention, files: { quota: 2 ** 20 } };
-    (await nodes.start('bob')).accept(link, { wait: true, ...limits } as AcceptOptions).catch(() => undefined);
+    if (minor >= 4)
+      (await nodes.start('bob')).accept(link, { wait: true, ...limits } as AcceptOptions).catch(() => undefined);
     await atCat.send('goodbye');
     await atCat.leave({ now: true });
     await settle();

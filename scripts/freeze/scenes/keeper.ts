@@ -65,3 +65,25 @@ export const keeperOfV1: Scene = {
     return write(stage);
   },
 };
+
+/** While Bob and Kim were offline, Ann has removed Mal and written. The new key waits for Bob's mailbox at Kim's. */
+export const rotation: Scene = {
+  name: 'rotation',
+  isFor: ({ minor }) => minor === 2 || minor === 3 || minor >= 12,
+  async write(stage) {
+    await foundTrip(stage);
+    const nodes = new Nodes(await stage.load('index'), stage.folder);
+    const [ann, bob, kim] = [await nodes.start('ann'), await nodes.start('bob'), await nodes.start('kim')];
+    for (const member of [ann, bob]) await befriend(kim, member);
+    const [atAnn, atBob] = [await ann.group('trip'), await bob.group('trip')];
+    const mal = await nodes.start('mal');
+    await mal.accept(await atAnn.invite());
+    await until(() => atBob.people.length === 3 && isKept(atAnn) && isKept(atBob));
+    await settle();
+    await nodes.stop('bob', 'kim', 'mal');
+    await atAnn.remove(mal.id, { now: true });
+    await atAnn.send('under the new key');
+    await nodes.stopAll();
+    return {};
+  },
+};

@@ -1,0 +1,36 @@
+/** What the first start does to the database of an earlier data format, which no API shows. */
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { Level } from 'level';
+import type { Nodes } from '../../scripts/freeze/nodes.ts';
+import { runShared } from '../../scripts/freeze/scenes/objects.ts';
+import { SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from '../../src/store/database/key-layout.ts';
+import { openFixture, stored } from './open-fixture.ts';
+
+/** Ann's database. A key has its names in UTF-16. */
+async function databaseOf({ folder }: Nodes) {
+  const db = new Level<Uint8Array, Uint8Array>(join(folder, 'ann/db'), { keyEncoding: 'view', valueEncoding: 'view' });
+  const keys = (await db.keys().all()).map((key) => Buffer.from(key).toString('latin1').replaceAll('\0', ''));
+  const schema = [...((await db.get(SCHEMA_KEY)) ?? [])];
+  await db.close();
+  return { schema, count: (pattern: RegExp) => keys.filter((key) => pattern.test(key)).length };
+}
+
+test.each(['format-2', '0.1', 'format-4', '0.2', '0.3'])('a directory of %s gets the present format', async (name) => {
+  const { nodes } = openFixture(name, 'friends');
+  expect((await databaseOf(nodes)).schema).not.toEqual([...schemaBytes(SCHEMA_VERSION)]);
+  await nodes.start('ann');
+  await nodes.stopAll();
+  const { schema, count } = await databaseOf(nodes);
+  expect([schema, count(/~owed/)]).toEqual([[...schemaBytes(SCHEMA_VERSION)], 0]);
+});
+
+test("the blocks and segments of 0.3's logs become cold, and its snapshots go", async () => {
+  const { nodes } = openFixture('0.3', 'long-logs');
+  const KINDS = [/^c.*block\//, /^c.*segment\//, /\/snapshot$/];
+  expect(KINDS.map((await databaseOf(nodes)).count)).toEqual([0, 0, 2]);
+  const node = await nodes.start('ann');
+  await runShared(nodes.library, node, await stored(node), 3);
+  await nodes.stopAll();
+  expect(KINDS.map((await databaseOf(nodes)).count)).toEqual([4, 4, 0]);
+});
