@@ -13,8 +13,8 @@ import { backlog } from './scenes/backlog.ts';
 import { deviceOfSecond, devices } from './scenes/devices.ts';
 import { friends } from './scenes/friends.ts';
 import { joins, personalLink } from './scenes/joins.ts';
-import { longLogs, objects, skippedText } from './scenes/objects.ts';
-import { outbox } from './scenes/outbox.ts';
+import { callsOfThird, entriesAtSecond, longLogs, objects, skippedText } from './scenes/objects.ts';
+import { outbox, renewedItem } from './scenes/outbox.ts';
 import { upgrades } from './scenes/upgrades.ts';
 import { groups, groupsOfV2 } from './scenes/groups.ts';
 import { keeper, keeperOfV1, rotation } from './scenes/keeper.ts';
@@ -34,8 +34,11 @@ const SCENES: readonly Scene[] = [
   deviceOfSecond,
   objects,
   longLogs,
+  callsOfThird,
+  entriesAtSecond,
   skippedText,
   outbox,
+  renewedItem,
 ];
 
 const { positionals, values } = parseArgs({

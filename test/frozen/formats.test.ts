@@ -34,3 +34,11 @@ test("the blocks and segments of 0.3's logs become cold, and its snapshots go", 
   await nodes.stopAll();
   expect(KINDS.map((await databaseOf(nodes)).count)).toEqual([4, 4, 0]);
 });
+
+test('a group that 0.12 has renewed loses its topic of protocol v1', async () => {
+  const { nodes } = openFixture('0.12', 'upgrades');
+  expect((await databaseOf(nodes)).count(/roll$/)).toBe(8);
+  await nodes.start('ann');
+  await nodes.stopAll();
+  expect((await databaseOf(nodes)).count(/roll$/)).toBe(7);
+});

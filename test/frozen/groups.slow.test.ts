@@ -86,6 +86,9 @@ test.each(['0.1', 'format-4', '0.2'])(
     await phone.accept(expected.links.device);
     const trip = await stored(ann);
     await expectSoon(() => trip.people.find(({ me }) => me)?.devices.toSorted(), [ann.id, phone.id].sort());
+    // Ann has not opened the document.
+    const plan = openText(yjs, await stored(phone), 'plan');
+    await expectSoon(() => plan.toString(), PLAN);
     const eve = await nodes.start('eve');
     for (const link of [expected.links.used, expected.links.device])
       await expect(eve.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_INVITE_USED' });

@@ -11,7 +11,7 @@ import {
   runShared,
   type FrozenObjects,
 } from '../../scripts/freeze/scenes/objects.ts';
-import { numbered } from '../../scripts/freeze/views.ts';
+import { linesOf, numbered } from '../../scripts/freeze/views.ts';
 import { expectSoon, openFixture, releasesOf, stored } from './open-fixture.ts';
 
 /** An object that has a log must not take its first state from `adopt`. */
@@ -78,4 +78,21 @@ test('a log of 0.3 keeps its calls when a backup with another log of 0.3 is rest
 test('a store gets the text that 0.4 has skipped before a checkpoint', async () => {
   const { nodes, expected } = openFixture<Board>('0.4', 'skipped-text');
   expect((await runBoard(nodes.library, await nodes.start('bob'), 'board', {})).now()).toEqual(expected);
+});
+
+test('a call that 0.3 has received goes as far as its author allowed', async () => {
+  const { nodes } = openFixture('0.3', 'calls-with-hops');
+  const [bob, cat] = [await nodes.start('bob'), await nodes.start('cat')];
+  const [his, hers] = [await runList(nodes.library, bob, 'list'), await runList(nodes.library, cat, 'list')];
+  await cat.pals.redeem(await bob.pals.invite());
+  await his.add('own');
+  await expectSoon(hers.all, ['far', 'own']);
+});
+
+test('an object gets the calls that 0.2 has stored in a group, and the chat does not', async () => {
+  const { nodes } = openFixture('0.2', 'app-entries');
+  const bob = await nodes.start('bob');
+  const trip = await stored(bob);
+  const list = await runList(nodes.library, bob, 'list', trip);
+  expect([list.all(), linesOf(trip)]).toEqual([['tent', 'stove'], ['Ann: packed']]);
 });

@@ -1,5 +1,6 @@
 /** The outboxes, items and replies that each release has stored, with its relay. */
 import { describe, expect, test } from '@jest/globals';
+import { runOffers } from '../../scripts/freeze/apps.ts';
 import { readBackup } from '../../scripts/freeze/backups.ts';
 import { RELAY } from '../../scripts/freeze/nodes.ts';
 import { outbox, startPhone, type FrozenOutbox, type Phone } from '../../scripts/freeze/scenes/outbox.ts';
@@ -94,4 +95,12 @@ describe.each(releasesOf(outbox))('outboxes of $name', ({ name, minor }) => {
     const [ann] = [await start('ann'), await start('bob-restored')];
     await expectSoon(() => ann.view().lines, [...LINES, 'restored']);
   });
+});
+
+test('a conversation of 0.7 goes on after the version that began it has expired', async () => {
+  const { nodes } = openFixture('0.7', 'renewed-item');
+  const start = async (host: string) => runOffers(nodes.library, await nodes.start(host), false);
+  const [ann, bob] = [await start('ann'), await start('bob')];
+  await bob.reply(bob.replies().find(({ isMine }) => !isMine)!.address, 'answer', 'Thanks');
+  await expectSoon(() => ann.replies().some(({ data }) => data === 'Thanks'), true);
 });

@@ -156,3 +156,39 @@ export const skippedText: Scene = {
     return hers.now();
   },
 };
+
+/** Bob has a call of Ann's `list` that may go one hop further, and one that may not. */
+export const callsOfThird: Scene = {
+  name: 'calls-with-hops',
+  isFor: ({ minor }) => minor === 3,
+  async write({ folder, load }) {
+    const nodes = new Nodes(await load('index'), folder);
+    const [ann, bob] = [await nodes.start('ann'), await nodes.start('bob')];
+    const [hers, his] = [await runList(nodes.library, ann, 'list'), await runList(nodes.library, bob, 'list')];
+    await befriend(ann, bob);
+    await hers.add('near');
+    await hers.app.configure({ hops: 2 });
+    await hers.add('far');
+    await until(() => his.all().length === 2);
+    await nodes.stopAll();
+    return {};
+  },
+};
+
+/** Bob's 0.2 has stored the calls that Ann's 0.3 has made in their group, without knowing them for an app's. */
+export const entriesAtSecond: Scene = {
+  name: 'app-entries',
+  isFor: ({ minor }) => minor === 2,
+  async write({ folder, load, under }) {
+    const third = await (await under('0.3')).load('index');
+    const nodes = new Nodes(await load('index'), folder);
+    const ann = await nodes.start('ann', { groupProtocol: 2 } as NodeOptions, third);
+    const trip = await ann.group('trip');
+    const atBob = await (await nodes.start('bob')).accept(await trip.invite());
+    await (await runList(third, ann, 'list', trip)).add('tent', 'stove');
+    await trip.send('packed');
+    await until(() => atBob.history.length === 1);
+    await nodes.stopAll();
+    return {};
+  },
+};

@@ -2,10 +2,11 @@
  * Ann, Bob and Cat use outboxes at a relay, and have never been online together. Bob is the friend of both. They have
  * lines, items and replies. Ann's last ones wait for Bob at the relay, and one line has yet to get there.
  */
+import { systemClock } from '../../../src/base/clock.ts';
 import type { HearsayNode, NodeOptions } from '../../../src/index.ts';
 import { runLines, runOffers, type Lines, type Offers } from '../apps.ts';
 import { saveBackup } from '../backups.ts';
-import { Nodes, RELAY, settle, until } from '../nodes.ts';
+import { befriend, Nodes, RELAY, settle, until } from '../nodes.ts';
 import type { Scene } from '../scene.ts';
 import { hashOf } from '../views.ts';
 
@@ -107,5 +108,37 @@ export const outbox: Scene = {
     views.ann = ann.view();
     await nodes.stopAll();
     return { keepers, views };
+  },
+};
+
+/** Bob has asked about Ann's offer, and she has answered. She has since renewed it, and its first version has expired. */
+export const renewedItem: Scene = {
+  name: 'renewed-item',
+  isFor: ({ minor }) => minor === 7,
+  async write({ folder, load }) {
+    let daysAgo = 33;
+    const clock = { ...systemClock, now: () => Date.now() - daysAgo * 86_400_000 };
+    const nodes = new Nodes(await load('index'), folder, { clock });
+    async function meet(days: number, work: (ann: Offers, bob: Offers) => Promise<unknown>): Promise<void> {
+      daysAgo = days;
+      const [ann, bob] = [await nodes.start('ann'), await nodes.start('bob')];
+      if (ann.pals.mutuals().length === 0) await befriend(ann, bob);
+      await work(await runOffers(nodes.library, ann, false), await runOffers(nodes.library, bob, false));
+      await settle();
+      await nodes.stopAll();
+    }
+    await meet(33, async (ann, bob) => {
+      await ann.publish('offer', { id: 'drill', what: 'a drill' });
+      await until(() => bob.items('offer').length === 1);
+      await bob.reply(bob.items('offer')[0]!.address, 'answer', 'On Friday?');
+      await until(() => ann.replies().length === 1);
+    });
+    await meet(10, async (ann, bob) => {
+      await ann.publish('offer', { id: 'drill', what: 'a drill, still' });
+      await ann.reply(ann.replies()[0]!.address, 'answer', 'Yes');
+      await until(() => bob.replies().length === 2 && bob.items('offer')[0]?.data.what === 'a drill, still');
+    });
+    await meet(0, () => settle());
+    return {};
   },
 };
