@@ -65,7 +65,7 @@ export const TABS_PAGE = `
   globalThis.saved = async () => void (await Promise.all(apps.map((app) => app.saved())));
   globalThis.view = async () => ({ store: state, list: list.items });`;
 
-/** Keys of `localStorage` under `share`, which starts as its classic script does. Each step of `migrations` adds a star to each cost. */
+/** Shared keys, which start as under the classic script. Each step of `migrations` adds a star to each cost. */
 export const SHARE_PAGE = `
   import { PageStart } from './src/integrations/share/page/page-start.ts';
   import { sharingOf } from './src/integrations/share/page/sharing-with-bar.ts';

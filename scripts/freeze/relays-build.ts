@@ -12,7 +12,7 @@ import type * as postgres from '../../src/tools/cli/relay/postgres/postgres-data
 import { checkOut, ROOT } from './build-release.ts';
 import type { Library } from './nodes.ts';
 
-/** The types are today's. A release has `startRelayNode` and PostgreSQL from 0.6 on, and `PushRegistrar` from 0.8 on. */
+/** The types are today's. `startRelayNode` and PostgreSQL exist from 0.6 on, and `PushRegistrar` from 0.8 on. */
 export type RelayLibrary = Library & typeof yjs & typeof facade & typeof registrar & typeof relayNode & typeof postgres;
 
 /** The paths in `src` at which some release has them. */

@@ -41,7 +41,7 @@ test.each(['0.4', '0.5'])('the conversion of a store of %s keeps each item, summ
   const converted = await entriesUnder(database, 'd/').finally(close);
   expect(boxes).not.toEqual([]);
   expect(converted.map(([, value]) => hashOf(value)).sort()).toEqual(
-    [...values, ...boxes].map((value) => hashOf(value!)).sort(),
+    [...values, ...boxes].map((value) => hashOf(value as Uint8Array)).sort(),
   );
 });
 

@@ -17,7 +17,7 @@ export interface Contact {
   readonly secret?: Uint8Array | undefined;
   /** The peer has said that it has this device's secret. */
   readonly hasOurs: boolean;
-  /** The relays at which the peer reads, each with its reservation id there. An introduction of release 0.7 has no id. */
+  /** The relays at which the peer reads, each with its reservation id there. Records of release 0.7 have no id. */
   readonly at?: Readonly<Record<string, string | null>> | undefined;
   /** The timestamp of the peer's own list of relays. Absent if release 0.7 has written or saved the introduction. */
   readonly atMs?: number | undefined;

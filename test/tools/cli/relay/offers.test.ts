@@ -193,7 +193,7 @@ test('an instance of the previous release gets the seekers of a running instance
   const folder = await once('registry-of-previous', async (into) => {
     await unpack(PREVIOUS, into);
     const entryPoints = [join(into, 'src/tools/cli/relay/cluster/registry.ts')];
-    await build({ entryPoints, outfile: join(into, 'registry.mjs'), bundle: true, format: 'esm' });
+    await build({ entryPoints, outfile: join(into, 'registry.mjs'), bundle: true, format: 'esm', platform: 'node' });
   });
   const { Registry: Previous } = (await import(pathToFileURL(join(folder, 'registry.mjs')).href)) as {
     Registry: typeof Registry;
