@@ -2,6 +2,8 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
+import type { GroupHandle } from '../../../../src/extensions/groups/api/group-handle.ts';
 import * as today from '../../../../src/index.ts';
 import type { HearsayNode } from '../../../../src/index.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
@@ -194,6 +196,10 @@ test('a file that 0.2 left on disk after its take-back goes at the next start, a
   cpSync(folder, copy, { recursive: true });
   await before.takeBack(before.history[0]!.id);
   await before.send([]);
+  // 0.2 noted no deletions.
+  const { shell } = implementationOf(before) as GroupHandle;
+  const notes = [...shell.savedKeys('erased/'), 'spent'].map((key) => [key, undefined] as const);
+  await shell.command((core) => core.save(Object.fromEntries(notes)));
   await old.close();
   cpSync(copy, folder, { recursive: true });
   expect(devices.has('ann', wrong)).toEqual([true]);
