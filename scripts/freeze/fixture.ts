@@ -1,7 +1,7 @@
 /**
  * A fixture is two files in test/frozen/data/<release>:
  * - `<name>.json` has the time of freezing, and the contents as the writing release saw them or was given them.
- * - `<name>.br` has a folder, compressed with Brotli: one line of JSON with each file's path and size, then their bytes.
+ * - `<name>.br` has a folder under Brotli: one line of JSON with each file's path and size, then their bytes.
  */
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';

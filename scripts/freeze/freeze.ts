@@ -7,17 +7,19 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { buildRelease } from './build-release.ts';
 import { packFixture } from './fixture.ts';
+import { lending, page, sharedKeys, stash } from './pages.ts';
+import { keptFiles, relay, relayOnPostgres } from './relays.ts';
 import { releaseNamed, type Release } from './releases.ts';
 import type { Scene, Stage } from './scene.ts';
 import { backlog } from './scenes/backlog.ts';
 import { deviceOfSecond, devices } from './scenes/devices.ts';
 import { friends } from './scenes/friends.ts';
+import { groups, groupsOfV2 } from './scenes/groups.ts';
 import { joins, personalLink } from './scenes/joins.ts';
+import { keeper, keeperOfRotatedV1, keeperOfV1, rotation } from './scenes/keeper.ts';
 import { callsOfThird, entriesAtSecond, longLogs, objects, skippedText } from './scenes/objects.ts';
 import { outbox, renewedItem } from './scenes/outbox.ts';
 import { upgrades } from './scenes/upgrades.ts';
-import { groups, groupsOfV2 } from './scenes/groups.ts';
-import { keeper, keeperOfV1, rotation } from './scenes/keeper.ts';
 
 const SCENES: readonly Scene[] = [
   friends,
@@ -26,6 +28,7 @@ const SCENES: readonly Scene[] = [
   groupsOfV2,
   keeper,
   keeperOfV1,
+  keeperOfRotatedV1,
   rotation,
   upgrades,
   joins,
@@ -39,6 +42,13 @@ const SCENES: readonly Scene[] = [
   skippedText,
   outbox,
   renewedItem,
+  relay,
+  relayOnPostgres,
+  keptFiles,
+  page,
+  stash,
+  sharedKeys,
+  lending,
 ];
 
 const { positionals, values } = parseArgs({

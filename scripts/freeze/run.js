@@ -1,5 +1,6 @@
 /**
- * Lets releases write the fixtures of test/frozen. It needs the full git history.
+ * Lets releases write the fixtures of test/frozen. It needs the full git history, and for some scenes Chromium and
+ * PostgreSQL.
  *
  *     npm run freeze -- 0.12                      # all fixtures of a release
  *     npm run freeze -- 0.1 0.2 --only friends    # one scene, for a fixture that must have more

@@ -4,16 +4,21 @@ import { expect, test } from '@jest/globals';
 import { Level } from 'level';
 import type { Nodes } from '../../scripts/freeze/nodes.ts';
 import { runShared } from '../../scripts/freeze/scenes/objects.ts';
+import { hashOf } from '../../scripts/freeze/views.ts';
 import { SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from '../../src/store/database/key-layout.ts';
 import { openFixture, stored } from './open-fixture.ts';
 
 /** Ann's database. A key has its names in UTF-16. */
 async function databaseOf({ folder }: Nodes) {
   const db = new Level<Uint8Array, Uint8Array>(join(folder, 'ann/db'), { keyEncoding: 'view', valueEncoding: 'view' });
-  const keys = (await db.keys().all()).map((key) => Buffer.from(key).toString('latin1').replaceAll('\0', ''));
+  const entries = (await db.iterator().all()).map(([key, value]) => ({
+    key: Buffer.from(key).toString('latin1').replaceAll('\0', ''),
+    value,
+  }));
   const schema = [...((await db.get(SCHEMA_KEY)) ?? [])];
   await db.close();
-  return { schema, count: (pattern: RegExp) => keys.filter((key) => pattern.test(key)).length };
+  const hashes = (pattern: RegExp) => entries.flatMap(({ key, value }) => (pattern.test(key) ? hashOf(value) : []));
+  return { schema, hashes, count: (pattern: RegExp) => hashes(pattern).length };
 }
 
 test.each(['format-2', '0.1', 'format-4', '0.2', '0.3'])('a directory of %s gets the present format', async (name) => {
@@ -41,4 +46,14 @@ test('a group that 0.12 has renewed loses its topic of protocol v1', async () =>
   await nodes.start('ann');
   await nodes.stopAll();
   expect((await databaseOf(nodes)).count(/roll$/)).toBe(7);
+});
+
+test("a store starts from 0.6's checkpoint, and so does not write it anew", async () => {
+  const { nodes } = openFixture('0.6', 'long-logs');
+  const checkpoints = async () => (await databaseOf(nodes)).hashes(/board.*checkpoint/s);
+  const before = await checkpoints();
+  const node = await nodes.start('ann');
+  await runShared(nodes.library, node, await stored(node), 6);
+  await nodes.stopAll();
+  expect([before.length, await checkpoints()]).toEqual([1, before]);
 });

@@ -2,12 +2,19 @@
 import { expect, test } from '@jest/globals';
 import { RELAY } from '../../scripts/freeze/nodes.ts';
 import { personalLink, RECIPE, type FrozenPersonalLink } from '../../scripts/freeze/scenes/joins.ts';
-import { keeper, keeperOfV1, KEPT_PLAN, rotation, type FrozenKeeper } from '../../scripts/freeze/scenes/keeper.ts';
+import {
+  keeper,
+  keeperOfRotatedV1,
+  keeperOfV1,
+  KEPT_PLAN,
+  rotation,
+  type FrozenKeeper,
+} from '../../scripts/freeze/scenes/keeper.ts';
 import { linesOf, namesOf, openText, viewOfGroup } from '../../scripts/freeze/views.ts';
 import * as yjs from '../../src/integrations/yjs/index.ts';
 import { expectSoon, fixturesOf, openFixture, releasesOf, stored } from './open-fixture.ts';
 
-test.each(fixturesOf(keeper, keeperOfV1))(
+test.each(fixturesOf(keeper, keeperOfV1, keeperOfRotatedV1))(
   '$scene of $name gives a member the message, the file and the document that it alone has, and takes more',
   async ({ name, minor, scene }) => {
     const { nodes, expected } = openFixture<FrozenKeeper>(name, scene);
@@ -30,7 +37,8 @@ test.each(fixturesOf(keeper, keeperOfV1))(
     await bob.trip.send('got it');
     await expectSoon(() => bob.trip.keepers.map(({ hasAll }) => hasAll), [true]);
     const contents = await bob.contents();
-    await nodes.stop('bob');
+    // After a removal under v1, each moves on to a key of its own, and they need one meeting to exchange those.
+    if (scene !== keeperOfRotatedV1.name) await nodes.stop('bob');
     await expectSoon((await visit('ann')).contents, contents);
     await nodes.stopAll();
 

@@ -66,6 +66,29 @@ export const keeperOfV1: Scene = {
   },
 };
 
+/** As that, after a removal under 0.1. So the keeper's store has a key that the group's first secret does not give. */
+export const keeperOfRotatedV1: Scene = {
+  name: 'keeper-v1-rotated',
+  isFor: ({ minor }) => minor === 12,
+  async write(stage) {
+    const first = await stage.under('0.1');
+    await foundTrip(first);
+    const nodes = new Nodes(await first.load('index'), stage.folder);
+    const [atAnn, atBob] = [
+      await (await nodes.start('ann')).group('trip'),
+      await (await nodes.start('bob')).group('trip'),
+    ];
+    const mal = await nodes.start('mal');
+    await mal.accept(await atAnn.invite());
+    await until(() => atBob.people.length === 3);
+    await atAnn.remove(mal.id);
+    await until(() => atBob.people.length === 2);
+    await settle();
+    await nodes.stopAll();
+    return write(stage);
+  },
+};
+
 /** While Bob and Kim were offline, Ann has removed Mal and written. The new key waits for Bob's mailbox at Kim's. */
 export const rotation: Scene = {
   name: 'rotation',

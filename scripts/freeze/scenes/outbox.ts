@@ -111,7 +111,7 @@ export const outbox: Scene = {
   },
 };
 
-/** Bob has asked about Ann's offer, and she has answered. She has since renewed it, and its first version has expired. */
+/** Ann has renewed an offer, and has answered Bob's question about its first version, which has since expired. */
 export const renewedItem: Scene = {
   name: 'renewed-item',
   isFor: ({ minor }) => minor === 7,
