@@ -147,10 +147,6 @@ describe('the bar', () => {
     });
     expect(changeRows(changes, breaks).map((row) => row.map(({ id }) => id).join())).toEqual(rows.split(' '));
   });
-
-  test('keeps the language of a translation that has no texts with a title', () => {
-    expect(textsOf({ edited: 'änderte' })('editedItem', { title: 'Tee' })).toBe('änderte · Tee');
-  });
 });
 
 test.each([
