@@ -1,6 +1,4 @@
-/**
- * Who can reach whom, by the manual. It reads the plan and what the steps did, and imports nothing from `src`.
- */
+/** Who can reach whom, by the manual. It reads the plan and what the steps did, and imports nothing from `src`. */
 import type { HostPlan, Plan } from './plan.ts';
 
 interface AnyParty {
