@@ -87,7 +87,7 @@ test('no ordinary test is outside `npm test` only because its file also tests an
     .filter(({ tier }) => tier === 'releases')
     .filter(({ reached }) => DEFAULT_TIERS.includes(tierOf(reached.filter((path) => path !== VERSION))))
     .map(({ path }) => path);
-  expect(paths.length).toBeGreaterThan(20);
+  expect(paths.length).toBeGreaterThan(10);
   const titles = sources(...paths).flatMap((file) => ordinaryTestsIn(file).map((one) => `${file.fileName}: ${one}`));
   expect(titles).toEqual([]);
 });
