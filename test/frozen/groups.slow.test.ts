@@ -92,8 +92,7 @@ test.each(['0.1', 'format-4', '0.2'])(
     const eve = await nodes.start('eve');
     for (const link of [expected.links.used, expected.links.device])
       await expect(eve.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_INVITE_USED' });
-    // 0.1 has not recorded that a link's group was left.
-    if (name !== '0.1') await ann.group('left');
+    await ann.group('left');
     await expect(eve.accept(expected.links.left)).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });
   },
 );

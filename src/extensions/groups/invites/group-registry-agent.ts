@@ -243,7 +243,7 @@ export function groupRegistryAgent(port: GroupRegistryPort): Agent {
       if (path === '/attempts') return saved.get(ATTEMPTS) ?? {};
       if (path === '/returning') return returningFilesIn(saved);
       if (path === '/farewells') return pendingLeavesIn(saved);
-      return path === '/groups' ? groupsIn(saved) : legacyInvites(saved);
+      return path === '/groups' ? groupsIn(saved) : legacyInvites(saved, (name) => saved.has(GROUP + name));
     },
     onAgent: (wire, sign, { src }) => {
       const refused = 'refused' in sign ? sign.refused : undefined;

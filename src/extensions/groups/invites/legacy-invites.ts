@@ -17,10 +17,15 @@ interface LegacyInvite {
 const PREFIX = 'invite/';
 
 /** The legacy invites in the current format, by the hashes of their tokens. */
-export function legacyInvites(saved: ReadonlyMap<string, unknown>): Readonly<Record<string, SavedInvite>> {
+export function legacyInvites(
+  saved: ReadonlyMap<string, unknown>,
+  hasGroup: (name: string) => boolean,
+): Readonly<Record<string, SavedInvite>> {
   const read = (key: string): SavedInvite => {
     const { group, isOwn, expiresMs, by, isOver } = saved.get(key) as LegacyInvite;
-    return { group: isOver === true ? null : group, isOwn, expiresMs, people: 1, by: by === undefined ? [] : [by] };
+    // 0.1 saved only the group's name, which a later group can have, too.
+    const isLeft = isOver === true || !hasGroup(group);
+    return { group: isLeft ? null : group, isOwn, expiresMs, people: 1, by: by === undefined ? [] : [by] };
   };
   return Object.fromEntries(keysIn(saved).map((key) => [key.slice(PREFIX.length), read(key)]));
 }
