@@ -196,7 +196,9 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
     extra?: Pick<ProfileStatement, 'aliases'>,
   ): Iterable<Statement> {
     const { our, roster } = this;
-    const { person, name, isOwn } = profile;
+    const { person, isOwn } = profile;
+    // A node without a name goes by the start of its id, which must not replace its person's name.
+    const name = profile.name === our.slice(0, 8) ? this.nameOf(person) : profile.name;
     const grant = roster.toAgree(our, person, isOwn);
     if (grant !== undefined) yield roster.agreement(our, grant);
     const boxKey = key();
