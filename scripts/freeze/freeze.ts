@@ -18,7 +18,15 @@ import { groups, groupsOfV2 } from './scenes/groups.ts';
 import { joins, personalLink } from './scenes/joins.ts';
 import { keeper, keeperOfRotatedV1, keeperOfV1, rotation } from './scenes/keeper.ts';
 import { callsOfThird, entriesAtSecond, longLogs, objects, skippedText } from './scenes/objects.ts';
-import { outbox, renewedItem } from './scenes/outbox.ts';
+import {
+  discreetItem,
+  outbox,
+  refusedFriend,
+  reissuedItem,
+  renewedItem,
+  waitingIntroduction,
+  withoutItems,
+} from './scenes/outbox.ts';
 import { upgrades } from './scenes/upgrades.ts';
 
 const SCENES: readonly Scene[] = [
@@ -42,6 +50,11 @@ const SCENES: readonly Scene[] = [
   skippedText,
   outbox,
   renewedItem,
+  refusedFriend,
+  withoutItems,
+  waitingIntroduction,
+  discreetItem,
+  reissuedItem,
   relay,
   relayOnPostgres,
   keptFiles,

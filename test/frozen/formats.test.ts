@@ -4,8 +4,15 @@ import { expect, test } from '@jest/globals';
 import { Level } from 'level';
 import type { Nodes } from '../../scripts/freeze/nodes.ts';
 import { runShared } from '../../scripts/freeze/scenes/objects.ts';
+import { startPhone, type FrozenOutbox } from '../../scripts/freeze/scenes/outbox.ts';
 import { hashOf } from '../../scripts/freeze/views.ts';
+import type { PeerId } from '../../src/base/ids.ts';
+import { Contacts, type Contact } from '../../src/extensions/outbox/core/contacts.ts';
+import { OUTBOX_RECORDS } from '../../src/extensions/outbox/saved/outbox-records-name.ts';
+import type { AppRecord } from '../../src/extensions/outbox/saved/outbox-records.ts';
+import { readRecords } from '../../src/runtime/host/state/saved-records.ts';
 import { SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from '../../src/store/database/key-layout.ts';
+import { openEmbedded } from '../store/keeper/embedded.ts';
 import { openFixture, stored } from './open-fixture.ts';
 
 /** Ann's database. A key has its names in UTF-16. */
@@ -56,4 +63,31 @@ test("a store starts from 0.6's checkpoint, and so does not write it anew", asyn
   await runShared(nodes.library, node, await stored(node), 6);
   await nodes.stopAll();
   expect([before.length, await checkpoints()]).toEqual([1, before]);
+});
+
+/** The records of one kind in Ann's outbox. */
+async function outboxRecordsOf<T>({ folder }: Nodes, kind: string): Promise<T[]> {
+  const { store, close } = await openEmbedded({ dir: join(folder, 'ann') });
+  const records = await readRecords(store, OUTBOX_RECORDS).finally(close);
+  return [...records].flatMap(([key, record]) => (key.startsWith(`${kind}/`) ? [record as T] : []));
+}
+
+test('an app that had items under 0.8 greets nobody anew', async () => {
+  const { nodes, expected } = openFixture<FrozenOutbox>('0.8', 'outbox');
+  await startPhone(nodes, 'ann', { keepers: expected.keepers });
+  await nodes.stopAll();
+  const apps = await outboxRecordsOf<AppRecord>(nodes, 'app');
+  expect(apps.find(({ name }) => name === 'offers')).toMatchObject({ hasItems: true, greeted: [expect.any(String)] });
+});
+
+test('a contact of 0.7 is asked where it reads, and is answered once it has said so', async () => {
+  const [record] = await outboxRecordsOf<Contact>(openFixture('0.7', 'outbox').nodes, 'contact');
+  const [bob, relay] = ['bob', 'relay'] as PeerId[] as [PeerId, PeerId];
+  const contacts = new Contacts([[bob, record!]], { keepers: [relay] }, () => undefined);
+  const secret = new Uint8Array(32);
+  expect(contacts.introductionFor(bob, secret, [], true, true)).toMatchObject({ has: true, knows: false });
+  expect(contacts.introductionFor(bob, secret, [], true)).toBeUndefined();
+  const content = { secret: record!.secret, has: true, knows: true, tokens: [], answers: [] };
+  contacts.located(bob, { ...content, at: [[relay, 'reservation']], atMs: 1 }, relay);
+  expect(contacts.introductionFor(bob, secret, [], true)).toMatchObject({ knows: true });
 });

@@ -1,5 +1,6 @@
 /** The wrapped objects and stores of each release. */
 import { describe, expect, test } from '@jest/globals';
+import * as z from 'zod';
 import { runBoard, runList, type Board } from '../../scripts/freeze/apps.ts';
 import type { Nodes } from '../../scripts/freeze/nodes.ts';
 import {
@@ -7,6 +8,7 @@ import {
   CATS_ITEMS,
   LONG,
   longLogs,
+  MIGRATIONS,
   objects,
   runShared,
   type FrozenObjects,
@@ -78,6 +80,21 @@ test('a log of 0.3 keeps its calls when a backup with another log of 0.3 is rest
 test('a store gets the text that 0.4 has skipped before a checkpoint', async () => {
   const { nodes, expected } = openFixture<Board>('0.4', 'skipped-text');
   expect((await runBoard(nodes.library, await nodes.start('bob'), 'board', {})).now()).toEqual(expected);
+});
+
+test('a schema may refuse the text that 0.4 has skipped, since that hides nothing', async () => {
+  const { nodes, expected } = openFixture<Board>('0.4', 'skipped-text');
+  const board = await runBoard(nodes.library, await nodes.start('bob'), 'board', {
+    schemas: { body: z.string().max(3) },
+  });
+  expect(board.now()).toEqual({ ...expected, body: '' });
+});
+
+test.each(['0.6', '0.8', '0.12'])('a store that %s has rebuilt takes a further migration', async (name) => {
+  const { nodes, expected } = openFixture<FrozenObjects>(name, 'objects');
+  const migrations = [...MIGRATIONS, { up: (board: Board): Board => ({ ...board, body: board.body.toUpperCase() }) }];
+  const board = await runBoard(nodes.library, await nodes.start('ann'), 'migrated', { migrations });
+  expect(board.now()).toEqual({ ...(expected.views.ann['migrated'] as Board), body: 'TENT. STOVE. ROPE. ' });
 });
 
 test('a call that 0.3 has received goes as far as its author allowed', async () => {

@@ -1,9 +1,17 @@
 /** The outboxes, items and replies that each release has stored, with its relay. */
 import { describe, expect, test } from '@jest/globals';
-import { runOffers } from '../../scripts/freeze/apps.ts';
+import { runLines, runOffers } from '../../scripts/freeze/apps.ts';
 import { readBackup } from '../../scripts/freeze/backups.ts';
-import { RELAY } from '../../scripts/freeze/nodes.ts';
-import { outbox, startPhone, type FrozenOutbox, type Phone } from '../../scripts/freeze/scenes/outbox.ts';
+import { befriend, RELAY } from '../../scripts/freeze/nodes.ts';
+import {
+  AS_PHONE,
+  hasSynced,
+  outbox,
+  runClub,
+  startPhone,
+  type FrozenOutbox,
+  type Phone,
+} from '../../scripts/freeze/scenes/outbox.ts';
 import { expectSoon, openFixture, releasesOf } from './open-fixture.ts';
 
 const HOSTS = ['ann', 'bob', 'cat'] as const;
@@ -103,4 +111,83 @@ test('a conversation of 0.7 goes on after the version that began it has expired'
   const [ann, bob] = [await start('ann'), await start('bob')];
   await bob.reply(bob.replies().find(({ isMine }) => !isMine)!.address, 'answer', 'Thanks');
   await expectSoon(() => ann.replies().some(({ data }) => data === 'Thanks'), true);
+});
+
+/** Opens a fixture whose phones meet at its relay, and starts that. */
+async function withRelay<Expected>(release: string, name: string) {
+  const { nodes, expected } = openFixture<Expected & Pick<FrozenOutbox, 'keepers'>>(release, name);
+  await nodes.start('relay', RELAY);
+  return { nodes, expected, start: (host: string) => nodes.start(host, { ...AS_PHONE, keepers: expected.keepers }) };
+}
+
+test('a friend whom 0.11 has greeted despite a refusal of `onWatch` gets no line, until it approves', async () => {
+  const { nodes, expected, start } = await withRelay<{ readonly bob: string }>('0.11', 'refused-friend');
+  let refused = expected.bob;
+  async function visit(host: string, line?: string): Promise<readonly string[]> {
+    const heard: string[] = [];
+    const isMember = host === 'ann' ? (peer: string) => peer !== refused : undefined;
+    const app = await runClub(nodes.library, await start(host), isMember, heard);
+    if (line !== undefined) await app.publish('line', line);
+    await expectSoon(() => hasSynced(app), true);
+    await nodes.stop(host);
+    return heard;
+  }
+  await visit('ann', 'for members');
+  expect([await visit('bob'), await visit('cat')]).toEqual([[], ['for members']]);
+  refused = '';
+  await visit('ann');
+  expect(await visit('bob')).toEqual(['history', 'for members']);
+});
+
+test('an app that gains keyed marks reads the withdrawals that it has passed over under 0.8', async () => {
+  const { nodes, start } = await withRelay('0.8', 'without-items');
+  const offers = await runOffers(nodes.library, await start('bob'));
+  await expectSoon(() => [hasSynced(offers), offers.items('offer').map(({ data }) => data.id)], [true, ['drill']]);
+});
+
+test('an introduction that 0.7 has left at the relay makes its sender a reader there', async () => {
+  const { nodes, start } = await withRelay('0.7', 'introduction');
+  const bob = await start('bob');
+  await runLines(nodes.library, bob);
+  await expectSoon(() => [bob.pals.mutuals().length, bob.metrics().outbox?.readers], [1, 1]);
+});
+
+test('a reply reaches the author of an item that 0.7 has got under `pass`', async () => {
+  const { nodes } = openFixture('0.7', 'discreet-item');
+  const start = async (host: string) => runOffers(nodes.library, await nodes.start(host), false);
+  const [ann, bob] = [await start('ann'), await start('bob')];
+  await bob.reply(bob.items('offer')[0]!.address, 'answer', 'On Friday?');
+  await expectSoon(() => ann.replies().map(({ data }) => data), ['On Friday?']);
+});
+
+test("a device offers a new reader the item that the user's other device has reissued under 0.8", async () => {
+  const { nodes, start } = await withRelay('0.8', 'reissued-item');
+  const [phone, cat] = [await start('ann-phone'), await nodes.start('cat')];
+  const phones = await runOffers(nodes.library, phone, false);
+  await expectSoon(() => hasSynced(phones), true);
+  const cats = await runOffers(nodes.library, cat, false);
+  await befriend(cat, phone);
+  await phone.pals.meet(cat.id, ['family']);
+  await expectSoon(() => cats.items('offer').map(({ data }) => data.id), ['car']);
+});
+
+test("the items that 0.8 has written for a friend's removed device are not reported as missed", async () => {
+  const { nodes, expected, start } = await withRelay('0.8', 'outbox');
+  const options = { keepers: expected.keepers, outbox: true };
+  const [ann, bob] = [await start('ann'), await nodes.start('bob', options)];
+  const phone = await nodes.start('bob-phone', { ...options, link: await bob.me.link({ confirm: () => true }) });
+  const devices = () => ann.pals.mutuals().toSorted();
+  await expectSoon(devices, [bob.id, phone.id].sort());
+  await nodes.stop('bob');
+  await phone.me.remove(bob.id, { now: true });
+  await expectSoon(devices, [phone.id]);
+
+  const missed: string[] = [];
+  const [his, lines] = [await runOffers(nodes.library, phone), await runLines(nodes.library, phone)];
+  his.events$.subscribe(({ name }) => name === 'missed' && missed.push('offers'));
+  lines.app.events$.subscribe(({ name }) => name === 'missed' && missed.push('lines'));
+  await runLines(nodes.library, ann);
+  await (await runOffers(nodes.library, ann)).publish('offer', { id: 'kite', what: 'a kite' });
+  await expectSoon(() => [missed.length > 0, his.items('offer').some(({ data }) => data.id === 'kite')], [true, true]);
+  expect(missed).toEqual(['lines']);
 });

@@ -23,7 +23,7 @@ export interface Shared {
   view(): Record<string, unknown>;
 }
 
-const MIGRATIONS = [
+export const MIGRATIONS: readonly object[] = [
   { up: (board: Board): Board => ({ ...board, cards: board.cards.map((card) => card.toUpperCase()) }) },
 ];
 
