@@ -30,7 +30,7 @@ import type { GossipMark, EventOutcome } from './event-outcome.ts';
 import { distantMembers, mayBeEclipsed } from './eclipse-checks.ts';
 import { ReceiptSender } from '../messages/receipt-sender.ts';
 import { APP_VALUES } from './group-storage.ts';
-import { resumeAfterMove } from '../lifecycle/from-v1/resume-after-move.ts';
+import { resumeAfterMove } from './resume-after-move.ts';
 
 /** The mark of anti-entropy packets between neighbours. */
 const SYNC = 'sync';

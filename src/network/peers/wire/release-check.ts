@@ -6,7 +6,9 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
+import { tooOldError } from '../../../transport/channel/failure-reasons.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
 import { decodeStrangers, NO_TOPIC } from '../overlays/overlay-codec.ts';
 import { decodeMessage, encodeMessage, TOPIC_NAME_BYTES } from './messages.ts';
@@ -17,12 +19,12 @@ const UNUSED_TOPIC = 'ff'.repeat(TOPIC_NAME_BYTES);
 const MAX_HELD_MESSAGES = 1_024;
 const MAX_HELD_BYTES = 2 ** 20;
 
-export interface ReleaseCheckPort {
-  readonly links: Pick<AnyLinks, 'isUp' | 'refuseAsTooOld' | 'send' | 'versionOf'>;
+type CheckedLinks = Pick<AnyLinks, 'isUp' | 'refuseAsTooOld' | 'send' | 'versionOf'>;
+type Deliver = (peer: PeerId, message: Uint8Array) => void;
+
+export interface ReleaseCheckOptions {
   readonly clock: Pick<Clock, 'after'>;
-  /** The longest wait for the answer. */
-  readonly timeoutMs: number;
-  deliver(peer: PeerId, message: Uint8Array): void;
+  readonly config: { readonly limits: Pick<NodeLimits, 'handshakeTimeoutMs'> };
 }
 
 /** The wait for a peer's answer. */
@@ -34,24 +36,28 @@ interface Hold {
 }
 
 export class ReleaseCheck {
-  readonly #port: ReleaseCheckPort;
+  readonly #links: CheckedLinks;
+  readonly #options: ReleaseCheckOptions;
+  readonly #deliver: Deliver;
   /** The peers that have yet to answer. An answer counts also after its hold has ended. */
   readonly #asked = new Set<PeerId>();
   readonly #holds = new Map<PeerId, Hold>();
 
-  constructor(port: ReleaseCheckPort) {
-    this.#port = port;
+  constructor(links: CheckedLinks, options: ReleaseCheckOptions, deliver: Deliver) {
+    this.#links = links;
+    this.#options = options;
+    this.#deliver = deliver;
   }
 
   /** Call it before anything else is sent on the link: the answer to an ordinary Seek must come later. */
   linkUp(peer: PeerId): void {
-    const { links, clock, timeoutMs } = this.#port;
-    if (links.versionOf(peer) !== AMBIGUOUS_VERSION) return;
+    if (this.#links.versionOf(peer) !== AMBIGUOUS_VERSION) return;
     const ask = (topic: string, message: object): boolean =>
-      links.send(peer, encodeMessage({ type: 'Overlay', topic, payload: encodePayload(message) }));
+      this.#links.send(peer, encodeMessage({ type: 'Overlay', topic, payload: encodePayload(message) }));
     ask(NO_TOPIC, { type: 'Seek', tags: 0 });
     ask(UNUSED_TOPIC, { type: 'Join', generation: 0, leaf: true, record: null });
-    const cancelTimer = clock.after(timeoutMs, () => this.#endHold(peer));
+    const { clock, config } = this.#options;
+    const cancelTimer = clock.after(config.limits.handshakeTimeoutMs, () => this.#endHold(peer));
     this.#asked.add(peer);
     this.#holds.set(peer, { messages: [], bytes: 0, callbacks: [], cancelTimer });
   }
@@ -63,8 +69,13 @@ export class ReleaseCheck {
     else hold.callbacks.push(callback);
   }
 
+  /** @throws HearsayError `HEARSAY_HANDSHAKE_FAILED` if the peer is refused meanwhile */
+  async passed(peer: PeerId): Promise<void> {
+    if (await new Promise((resolve) => this.after(peer, resolve))) throw tooOldError();
+  }
+
   received(peer: PeerId, bytes: Uint8Array): void {
-    if (!this.#asked.has(peer)) return this.#port.deliver(peer, bytes);
+    if (!this.#asked.has(peer)) return this.#deliver(peer, bytes);
     const decoded = decodeMessage(bytes);
     const message = decoded.ok ? decoded.message : undefined;
     if (message?.type === 'Overlay') {
@@ -73,7 +84,7 @@ export class ReleaseCheck {
         return this.#decide(peer, true);
     }
     const hold = this.#holds.get(peer);
-    if (hold === undefined) return this.#port.deliver(peer, bytes);
+    if (hold === undefined) return this.#deliver(peer, bytes);
     // A node begins with its address record. The reader of a personal link sends none, and answers nothing.
     const isBareLink = hold.messages.length === 0 && message?.type !== 'Record';
     // A view would retain its whole frame.
@@ -89,7 +100,7 @@ export class ReleaseCheck {
 
   #decide(peer: PeerId, isRefused: boolean): void {
     this.#asked.delete(peer);
-    if (isRefused) this.#port.links.refuseAsTooOld(peer);
+    if (isRefused) this.#links.refuseAsTooOld(peer);
     this.#endHold(peer, isRefused);
   }
 
@@ -99,7 +110,7 @@ export class ReleaseCheck {
     this.#holds.delete(peer);
     hold.cancelTimer();
     // Any message may end the link.
-    for (const message of hold.messages) if (this.#port.links.isUp(peer)) this.#port.deliver(peer, message);
+    for (const message of hold.messages) if (this.#links.isUp(peer)) this.#deliver(peer, message);
     for (const callback of hold.callbacks) callback(isRefused);
   }
 }

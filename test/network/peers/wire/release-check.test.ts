@@ -18,20 +18,19 @@ const DECLINE = overlay('f'.repeat(NO_TOPIC.length), { type: 'JoinReply', genera
 function linkedWith(version: number) {
   const [clock, log] = [new ManualClock(0), [] as string[]];
   let [isUp, asked] = [true, 0];
-  const check = new ReleaseCheck({
-    clock,
-    timeoutMs: 5_000,
-    links: {
+  const check = new ReleaseCheck(
+    {
       isUp: () => isUp,
       versionOf: () => version,
       send: () => (asked += 1) > 0,
       refuseAsTooOld: () => void ((isUp = false), log.push('refused')),
     },
-    deliver(_, bytes) {
+    { clock, config: { limits: { handshakeTimeoutMs: 5_000 } } },
+    (_, bytes) => {
       const decoded = decodeMessage(bytes);
       log.push(decoded.ok ? decoded.message.type : decoded.reason);
     },
-  });
+  );
   check.linkUp(PEER);
   check.after(PEER, (isRefused) => isRefused || log.push('goes on'));
   const receive = (...messages: Uint8Array[]): string[] => {

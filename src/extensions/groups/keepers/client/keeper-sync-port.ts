@@ -1,10 +1,9 @@
 /** The interface through which `keeper-sync.ts` reaches keepers, encryption keys and the disk. Sans-I/O. */
 import type { PeerId } from '../../../../base/ids.ts';
 import type { Put } from '../../../keepers/wire.ts';
-import type { ChainCursor, KeeperStoreKeys, Upload } from './remote-store-state.ts';
+import type { ChainCursor, KeeperStoreKeys, Upload, StoreOfV1 } from './remote-store-state.ts';
 import type { HeldStores } from './earlier-stores/held-stores.ts';
 import type { RetiredStores } from './earlier-stores/retired-stores.ts';
-import type { StoreOfV1 } from './earlier-stores/stores-before-upgrade.ts';
 
 export interface KeeperSyncPort {
   readonly our: PeerId;

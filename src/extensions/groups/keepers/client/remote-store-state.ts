@@ -27,6 +27,13 @@ export interface KeeperStoreKeys {
   chain(name: string): ChainKeys;
 }
 
+/** The store that the group had at a keeper outside it when this device moved from protocol v1. */
+export interface StoreOfV1 {
+  readonly sealed: KeeperStoreKeys;
+  /** False once a device is out that was not out under v1. It could forge documents there, so only pins count. */
+  readonly isTrusted: boolean;
+}
+
 export interface ChainKeys {
   /** The chain's id, in 16 hex digits. It does not reveal the name of the replica. */
   readonly id: string;

@@ -13,7 +13,7 @@ import { APP_VALUES, COPIED, isAdopted, V1_LEFTOVERS, V1_SECRETS, type V1Leftove
 import { GROUPS, type Predecessor } from '../../invites/group-registry-agent.ts';
 import { idOfGroup, pastV1, topicOf, versionOf } from '../../keys/group-credentials.ts';
 import { blockKey, indexOf, type SavedMessage } from '../../messages/blocks.ts';
-import { recordsWithV1, type EncodedValues } from './find-v1-groups.ts';
+import { recordsWithV1, type EncodedValues } from './v1-records.ts';
 
 type BackedUp = Readonly<Record<string, Readonly<Record<string, Uint8Array>>>>;
 

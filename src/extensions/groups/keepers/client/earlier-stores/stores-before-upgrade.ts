@@ -9,7 +9,7 @@ import { V1_SECRETS } from '../../../core/group-storage.ts';
 import { versionOf } from '../../../keys/group-credentials.ts';
 import { Keyring, LINK_BYTES } from '../../../keys/keyring.ts';
 import type { GroupKeepersPort } from '../keeper-ports.ts';
-import type { KeeperStoreKeys } from '../remote-store-state.ts';
+import type { KeeperStoreKeys, StoreOfV1 } from '../remote-store-state.ts';
 
 /**
  * The group's stores at a keeper under earlier protocol versions. Outside the group they derive from the current
@@ -35,13 +35,6 @@ export function storesBeforeUpgrade(
     }
   }
   return stores;
-}
-
-/** The store that the group had at a keeper outside it when this device moved from protocol v1. */
-export interface StoreOfV1 {
-  readonly sealed: KeeperStoreKeys;
-  /** False once a device is out that was not out under v1. It could forge documents there, so only pins count. */
-  readonly isTrusted: boolean;
 }
 
 /**

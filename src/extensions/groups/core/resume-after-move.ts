@@ -1,17 +1,27 @@
 /** The part of the move from protocol v1 that needs the running group. The next start repeats a failed write. */
-import { filter, take } from 'rxjs';
-import { isConfirmed } from '../../../../base/confirmed-clock.ts';
-import type { GroupCore } from '../../core/group-core.ts';
-import type { GroupShell } from '../../core/group-shell.ts';
-import { V1_LEFTOVERS, V1_SECRETS, type V1Leftovers } from '../../core/group-storage.ts';
+import { filter, take, type Observable } from 'rxjs';
+import type { Clock } from '../../../base/clock.ts';
+import { isConfirmed } from '../../../base/confirmed-clock.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { GroupCore } from './group-core.ts';
+import { V1_LEFTOVERS, V1_SECRETS, type V1Leftovers } from './group-storage.ts';
 
 /** The key of the time at which this device forgets the v1 store, which a keeper retains while anybody follows it. */
 const UNTIL = 'keeper-retired-v1-until';
 /** How long a device follows that store, in ms (our choice: three times as long as a keeper retains an unused one). */
 const FOLLOWED_MS = 90 * 24 * 60 * 60 * 1000;
 
-export function resumeAfterMove(shell: GroupShell): void {
-  const { our, members, topic, core, port } = shell;
+interface RunningGroup {
+  readonly core: GroupCore;
+  readonly topic: { seek(device: PeerId): unknown };
+  readonly port: { readonly clock: Clock };
+  readonly updates$: Observable<unknown>;
+  command(work: (core: GroupCore) => void): Promise<unknown>;
+}
+
+export function resumeAfterMove(shell: RunningGroup): void {
+  const { topic, core, port } = shell;
+  const { our, members } = core;
   if (!core.saved.has(V1_SECRETS)) return;
   const run = (work: (core: GroupCore) => void): void => void shell.command(work).catch(() => undefined);
   // Members who are not pals know each other only from the overlay of the v1 topic.
