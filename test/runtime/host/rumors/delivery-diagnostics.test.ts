@@ -166,7 +166,7 @@ describe('node.links and node.metrics', () => {
       sentBytes: expect.any(Number),
       receivedBytes: expect.any(Number),
       rttMs: expect.any(Number),
-      version: 2,
+      version: 3,
     });
     expect(toAnn).toMatchObject({ peer: ann.id, address: expect.stringContaining('memory://ann') });
     expect(toAnn!.receivedBytes).toBeGreaterThan(300);
