@@ -36,8 +36,8 @@ export interface Chain extends Readonly<ChainPosition> {
   /** The bytes of the items from the latest snapshot on. */
   readonly neededBytes: number;
   readonly summaryBytes: number;
-  /** The charge for each item. It never changes, so the counters stay exact. */
-  readonly charge: number;
+  /** The charge for each item. {@link OVERHEAD_BYTES} if absent. It never changes, so the counters stay exact. */
+  readonly charge?: number | undefined;
 }
 
 export interface StoreHead {
@@ -122,7 +122,7 @@ export function kindOf({
 export function sizeOf(head: Head | undefined): number {
   if (head === undefined) return 0;
   if ('boxes' in head) return OVERHEAD_BYTES + sum(head.boxes.map(({ length }) => OVERHEAD_BYTES + length));
-  const sizeOfChain = ({ first, last, itemBytes, summaryBytes, charge }: Chain): number =>
+  const sizeOfChain = ({ first, last, itemBytes, summaryBytes, charge = OVERHEAD_BYTES }: Chain): number =>
     OVERHEAD_BYTES + summaryBytes + itemBytes + charge * (last + 1 - first);
   return OVERHEAD_BYTES + sum(Object.values(head.chains).map(sizeOfChain));
 }
