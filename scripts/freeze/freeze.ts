@@ -10,7 +10,7 @@ import { packFixture } from './fixture.ts';
 import { lending, page, sharedKeys, stash } from './pages.ts';
 import { keptFiles, relay, relayOnPostgres } from './relays.ts';
 import { releaseNamed, type Release } from './releases.ts';
-import type { Scene, Stage } from './scene.ts';
+import { hasScene, type Scene, type Stage } from './scene.ts';
 import { backlog } from './scenes/backlog.ts';
 import { deviceOfSecond, devices } from './scenes/devices.ts';
 import { friends } from './scenes/friends.ts';
@@ -95,7 +95,7 @@ async function stageOf(release: Release, folder: string): Promise<Stage> {
 
 for (const release of positionals.map(releaseNamed))
   for (const scene of SCENES) {
-    if (!scene.isFor(release) || values.only?.includes(scene.name) === false) continue;
+    if (!hasScene(release, scene) || values.only?.includes(scene.name) === false) continue;
     const stage = await stageOf(release, mkdtempSync(join(home, 'fixture-')));
     packFixture(release.name, scene.name, stage.folder, await scene.write(stage));
     console.log(`${release.name}/${scene.name}`);

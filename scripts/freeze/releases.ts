@@ -6,6 +6,8 @@ export interface Release {
   readonly commit: string;
   /** The number after "0.". A commit between two releases has that of the earlier one, whose features it has. */
   readonly minor: number;
+  /** The names of its scenes, if it differs from the next release only in those. */
+  readonly scenes?: readonly string[];
 }
 
 export const RELEASES: readonly Release[] = [
@@ -23,10 +25,11 @@ export const RELEASES: readonly Release[] = [
   { name: '0.12', commit: 'b9b302a74', minor: 12 },
 ];
 
-/** The data formats that no release writes. */
+/** The data formats that no release writes, or not as they began. */
 export const FORMATS: readonly Release[] = [
   { name: 'format-2', commit: 'deeb0ed', minor: 0 },
   { name: 'format-4', commit: '638f125', minor: 1 },
+  { name: 'format-8', commit: '17e023cd', minor: 5, scenes: ['relay'] },
 ];
 
 export function releaseNamed(name: string): Release {

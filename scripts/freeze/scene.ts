@@ -20,3 +20,7 @@ export interface Scene {
   /** Closes all that it has started. @returns the expected contents, as JSON can hold them */
   write(stage: Stage): Promise<unknown>;
 }
+
+export function hasScene(release: Release, scene: Scene): boolean {
+  return release.scenes?.includes(scene.name) ?? scene.isFor(release);
+}

@@ -14,7 +14,7 @@ import { afterEach, expect } from '@jest/globals';
 import { unpackFixture } from '../../scripts/freeze/fixture.ts';
 import { Nodes } from '../../scripts/freeze/nodes.ts';
 import { FORMATS, RELEASES, type Release } from '../../scripts/freeze/releases.ts';
-import type { Scene } from '../../scripts/freeze/scene.ts';
+import { hasScene, type Scene } from '../../scripts/freeze/scene.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import * as today from '../../src/index.ts';
 import { SetClock } from '../support/clock.ts';
@@ -55,7 +55,7 @@ export function openFixture<Expected>(release: string, name: string): OpenFixtur
 }
 
 /** The releases and data formats that have the scene's fixture. */
-export const releasesOf = (scene: Scene): Release[] => [...FORMATS, ...RELEASES].filter((one) => scene.isFor(one));
+export const releasesOf = (scene: Scene): Release[] => [...FORMATS, ...RELEASES].filter((one) => hasScene(one, scene));
 
 /** Waits until `read` gives the expected JSON value, and shows the difference if it never does. */
 export async function expectSoon(read: () => unknown, expected: unknown): Promise<void> {

@@ -36,7 +36,10 @@ export interface Chain extends Readonly<ChainPosition> {
   /** The bytes of the items from the latest snapshot on. */
   readonly neededBytes: number;
   readonly summaryBytes: number;
-  /** The charge for each item. {@link OVERHEAD_BYTES} if absent. It never changes, so the counters stay exact. */
+  /**
+   * The charge for each item. It never changes, so the counters stay exact. The first records of data format 8 lack it,
+   * and have {@link OVERHEAD_BYTES}.
+   */
   readonly charge?: number | undefined;
 }
 

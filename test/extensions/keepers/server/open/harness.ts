@@ -3,6 +3,7 @@ import { expect } from '@jest/globals';
 import type { PeerId } from '../../../../../src/base/ids.ts';
 import { hashOfItem } from '../../../../../src/extensions/keepers/server/item-hash.ts';
 import { OpenKeeper } from '../../../../../src/extensions/keepers/server/open/open-keeper.ts';
+import type { Chain } from '../../../../../src/extensions/keepers/server/open/records.ts';
 import type { PushSender } from '../../../../../src/extensions/keepers/server/open/push/push-sender.ts';
 import { FILE_CHAIN, type Put } from '../../../../../src/extensions/keepers/wire.ts';
 import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';
@@ -35,8 +36,11 @@ export async function expectExactBooks(database: KeeperDatabase): Promise<void> 
     for (const [key, { length }] of await entriesUnder(database, `d/${kind}/`))
       bytes += length + (key.endsWith('/s') ? 0 : kind === 'shelf' ? 128 : 512);
     for (const [, head] of await entriesUnder(database, `/${kind}/`)) {
-      const { chains = {} } = JSON.parse(Buffer.from(head).toString()) as { chains?: object };
+      const { chains = {} } = JSON.parse(Buffer.from(head).toString()) as { chains?: Record<string, Chain> };
       bytes += 512 * (1 + Object.keys(chains).length);
+      // Data format 8 began with 512 bytes for each item, and its chains keep that charge.
+      for (const { charge, first, last } of Object.values(chains))
+        if (charge === undefined) bytes += (512 - 128) * (last + 1 - first);
     }
     return bytes;
   };
