@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
+import type * as facade from '../../src/base/util/public-api-facade.ts';
 import type * as index from '../../src/index.ts';
 import type * as stores from '../../src/integrations/stores/index.ts';
 import type * as yjs from '../../src/integrations/yjs/index.ts';
@@ -17,6 +18,8 @@ export interface Modules {
   readonly 'node/node': typeof node;
   readonly yjs: typeof yjs;
   readonly stores: typeof stores;
+  /** From 0.3 on. Leads behind the public objects, for a scene that must stop a release at a certain step. */
+  readonly facade: typeof facade;
 }
 
 /** Each module with a path in `src` at which some release has it. */
@@ -26,6 +29,7 @@ const SOURCES: readonly (readonly [keyof Modules, string])[] = [
   ['yjs', 'yjs'],
   ['yjs', 'integrations/yjs/index'],
   ['stores', 'integrations/stores/index'],
+  ['facade', 'base/util/public-api-facade'],
 ];
 
 /** Also right for the bundle of this script, which lies in build/freeze. */

@@ -12,11 +12,11 @@ import { keptFiles, relay, relayOnPostgres } from './relays.ts';
 import { releaseNamed, type Release } from './releases.ts';
 import { hasScene, type Scene, type Stage } from './scene.ts';
 import { backlog } from './scenes/backlog.ts';
-import { deviceOfSecond, devices } from './scenes/devices.ts';
+import { deviceOfSecond, devices, forkedEdit, restoredOffline } from './scenes/devices.ts';
 import { friends } from './scenes/friends.ts';
 import { groups, groupsOfV2 } from './scenes/groups.ts';
-import { joins, personalLink } from './scenes/joins.ts';
-import { keeper, keeperOfRotatedV1, keeperOfV1, rotation } from './scenes/keeper.ts';
+import { joins, movedGroup, personalLink } from './scenes/joins.ts';
+import { keeper, keeperOfRotatedV1, keeperOfV1, monthlyKey, rotation, unredacted } from './scenes/keeper.ts';
 import { callsOfThird, entriesAtSecond, longLogs, objects, skippedText } from './scenes/objects.ts';
 import {
   discreetItem,
@@ -27,7 +27,7 @@ import {
   waitingIntroduction,
   withoutItems,
 } from './scenes/outbox.ts';
-import { upgrades } from './scenes/upgrades.ts';
+import { unfinishedCopies, upgrades } from './scenes/upgrades.ts';
 
 const SCENES: readonly Scene[] = [
   friends,
@@ -38,11 +38,17 @@ const SCENES: readonly Scene[] = [
   keeperOfV1,
   keeperOfRotatedV1,
   rotation,
+  monthlyKey,
+  unredacted,
   upgrades,
+  unfinishedCopies,
   joins,
+  movedGroup,
   personalLink,
   devices,
   deviceOfSecond,
+  forkedEdit,
+  restoredOffline,
   objects,
   longLogs,
   callsOfThird,

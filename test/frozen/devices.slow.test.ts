@@ -1,7 +1,8 @@
 /** The linked devices and the backups of each release. */
 import { describe, expect, test } from '@jest/globals';
+import { runLines } from '../../scripts/freeze/apps.ts';
 import { readBackup } from '../../scripts/freeze/backups.ts';
-import type { Nodes } from '../../scripts/freeze/nodes.ts';
+import { RELAY, type Nodes } from '../../scripts/freeze/nodes.ts';
 import {
   deviceOfSecond,
   devices,
@@ -9,6 +10,7 @@ import {
   runApps,
   withoutHostname,
   type FrozenDevices,
+  type FrozenRestore,
   type UserView,
 } from '../../scripts/freeze/scenes/devices.ts';
 import { linesOf, openText } from '../../scripts/freeze/views.ts';
@@ -110,3 +112,42 @@ test.each(releasesOf(deviceOfSecond))(
     await expectSoon(() => linesOf(trip), ['Ann: hidden from the phone']);
   },
 );
+
+test('a backup of 0.2 is listed at another device, which can revoke it', async () => {
+  const { nodes } = openFixture('0.2', 'devices');
+  const { me } = await nodes.start('ann-phone');
+  expect(me.backups).toHaveLength(1);
+  expect([await me.revoke(me.backups[0]!.id), me.backups]).toEqual([[], []]);
+});
+
+test('an edit of 0.2 applies to the one of two messages with its number that it meant', async () => {
+  const { nodes } = openFixture('0.2', 'forked-edit');
+  const both = [await stored(await nodes.start('ann')), await stored(await nodes.start('bob'))];
+  const lines = ['Ann: coffee', 'Ann: green tea (edited)'];
+  for (const trip of both) await expectSoon(() => linesOf(trip).sort(), lines);
+  await nodes.stopAll();
+  for (const host of ['ann', 'bob']) {
+    expect(linesOf(await stored(await nodes.start(host))).sort()).toEqual(lines);
+    await nodes.stop(host);
+  }
+});
+
+test("a device that 0.9 has restored drops a friend whom the backup's maker has dropped since, and warns of a new label", async () => {
+  const { nodes, expected, warnings } = openFixture<FrozenRestore>('0.9', 'restored');
+  const [bob, mal] = expected.friends;
+  async function start(host: string) {
+    const node = await nodes.start(host, { keepers: expected.keepers, outbox: true });
+    const { app, say } = await runLines(nodes.library, node);
+    return { node, say, isSynced: () => app.status.unconfirmed === 0 && !app.status.isSyncing };
+  }
+  await nodes.start('relay', RELAY);
+  const ann = await start('ann');
+  await ann.node.pals.part(mal);
+  await ann.node.pals.meet(bob, ['work']);
+  await ann.say('without Mal');
+  await expectSoon(ann.isSynced, true);
+  await nodes.stop('ann');
+  const { pals } = (await start('ann-restored')).node;
+  await expectSoon(() => [pals.targets().includes(mal), pals.targets('family')], [false, [bob]]);
+  await expectSoon(() => warnings.some(({ reason }) => String(reason).includes('later changes of trust')), true);
+});

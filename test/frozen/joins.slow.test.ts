@@ -2,6 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { joins, RETAINED, STOPS, type FrozenJoins } from '../../scripts/freeze/scenes/joins.ts';
 import { linesOf, namesOf } from '../../scripts/freeze/views.ts';
+import { earlierGroups } from '../../src/integrations/share/page/page-groups.ts';
 import { expectSoon, openFixture, releasesOf, stored } from './open-fixture.ts';
 
 test.each(releasesOf(joins))(
@@ -30,3 +31,9 @@ test.each(releasesOf(joins))(
     expect([linesOf(again), namesOf(again)]).toEqual([lines, [...names, 'Eve']]);
   },
 );
+
+test("a notice of 0.6 leads to its signer's new group, and to nobody else's", async () => {
+  const bob = await openFixture('0.6', 'moved').nodes.start('bob');
+  const before = async (title: string) => (await earlierGroups(bob, await stored(bob, title))).map(({ name }) => name);
+  expect([await before('next'), await before('own')]).toEqual([['trip'], []]);
+});

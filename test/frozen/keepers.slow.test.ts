@@ -11,6 +11,7 @@ import {
   type FrozenKeeper,
 } from '../../scripts/freeze/scenes/keeper.ts';
 import { linesOf, namesOf, openText, viewOfGroup } from '../../scripts/freeze/views.ts';
+import { shownGroupOf } from '../../src/extensions/groups/api/group-internals.ts';
 import * as yjs from '../../src/integrations/yjs/index.ts';
 import { expectSoon, fixturesOf, openFixture, releasesOf, stored } from './open-fixture.ts';
 
@@ -37,7 +38,7 @@ test.each(fixturesOf(keeper, keeperOfV1, keeperOfRotatedV1))(
     await bob.trip.send('got it');
     await expectSoon(() => bob.trip.keepers.map(({ hasAll }) => hasAll), [true]);
     const contents = await bob.contents();
-    // After a removal under v1, each moves on to a key of its own, and they need one meeting to exchange those.
+    // After a removal under v1, each rotates before it has the other's key for sealed boxes. So they need one meeting.
     if (scene !== keeperOfRotatedV1.name) await nodes.stop('bob');
     await expectSoon((await visit('ann')).contents, contents);
     await nodes.stopAll();
@@ -64,6 +65,24 @@ test.each(releasesOf(rotation))(
     );
   },
 );
+
+test('a monthly key of 0.2 that waited for the keeper reaches a member there', async () => {
+  const { nodes } = openFixture('0.2', 'monthly-key');
+  await nodes.start('kim');
+  const atAnn = await stored(await nodes.start('ann'));
+  await expectSoon(() => atAnn.keepers.some(({ hasAll }) => hasAll), true);
+  await nodes.stop('ann');
+  const atBob = await stored(await nodes.start('bob'));
+  await expectSoon(() => linesOf(atBob), ['Ann: one', 'Ann: under the new key']);
+});
+
+test('a take-back that a page of 0.3 has noted for later is carried out at the keeper', async () => {
+  const { nodes } = openFixture('0.3', 'unredacted');
+  const { keepers } = shownGroupOf(await stored(await nodes.start('ann'))).shell.core;
+  await expectSoon(() => keepers.unredacted.length, 1);
+  await nodes.start('kim');
+  await expectSoon(() => keepers.unredacted, []);
+});
 
 test.each(releasesOf(personalLink))(
   'a personal link of $name opens the whole group at its relay, and its maker gets the answer',

@@ -4,6 +4,9 @@ import { readBackup } from '../../scripts/freeze/backups.ts';
 import type { FrozenGroups } from '../../scripts/freeze/scenes/groups.ts';
 import { EARLY_PLAN, upgrades, type FrozenUpgrades } from '../../scripts/freeze/scenes/upgrades.ts';
 import { linesOf, namesOf, openText, viewOfGroup } from '../../scripts/freeze/views.ts';
+import { shownGroupOf } from '../../src/extensions/groups/api/group-internals.ts';
+import { contextOf } from '../../src/extensions/groups/keys/group-credentials.ts';
+import { hasValidSignature } from '../../src/extensions/groups/keys/keyring.ts';
 import type { HearsayNode } from '../../src/index.ts';
 import * as yjs from '../../src/integrations/yjs/index.ts';
 import { expectSoon, openFixture, releasesOf, stored } from './open-fixture.ts';
@@ -69,6 +72,45 @@ describe.each(releasesOf(upgrades))('upgrades of $name', ({ name, minor }) => {
     await nodes.stopAll();
     await expectGroups(await nodes.start('bob-restored'), expected, ['Bob: three']);
   });
+});
+
+test('a device from a backup with a v1 group is admitted in the signing context of v2', async () => {
+  const { nodes } = openFixture('0.12', 'upgrades');
+  const restored = await nodes.start('bob-restored', { backup: readBackup(nodes.folder, 'bob') });
+  const { members, core } = shownGroupOf(await stored(restored, 'v1')).shell;
+  const context = contextOf(core.map.credentials);
+  const isValid = Array.from(members.signed(false).values(), (one) => hasValidSignature([context], one));
+  expect(new Set(isValid)).toEqual(new Set([true]));
+});
+
+test('the copies of v1 groups that 0.12 has left unfinished are completed', async () => {
+  const { nodes } = openFixture('0.12', 'unfinished-copies');
+  const [lines, names] = [
+    ['Ann: one', 'Bob: late', 'Cat: two'],
+    ['Ann', 'Bob', 'Cat', 'Dan'],
+  ];
+  const groups = {
+    renewed: [2, lines, names],
+    upgraded: [3, lines, names],
+    uncopied: [2, ['Ann: one'], ['Ann', 'Bob']],
+    merged: [3, ['Ann: alone'], ['Ann', 'Cat']],
+    unmerged: [3, ['Ann: alone'], ['Ann', 'Cat']],
+  };
+  for (let starts = 0; starts < 2; starts += 1) {
+    const ann = await nodes.start('ann');
+    for (const [title, contents] of Object.entries(groups)) {
+      const group = await stored(ann, title);
+      await expectSoon(
+        () => [title, group.protocolVersion, linesOf(group).sort(), namesOf(group)],
+        [title, ...contents],
+      );
+    }
+    const plan = openText(yjs, await stored(ann, 'uncopied'), 'plan');
+    await expectSoon(() => plan.toString(), EARLY_PLAN);
+    // The key needs the secret of Bob's removal.
+    expect(shownGroupOf(await stored(ann, 'renewed')).shell.core.ring.current).toBeDefined();
+    await nodes.stopAll();
+  }
 });
 
 describe.each([2, 3])('a group of 0.1 under protocol v%i', (protocol) => {

@@ -2,11 +2,13 @@
  * Ann has a laptop, a linked phone and a backup, and has removed a tablet. Her friend Bob is in her group `trip`, and
  * she has blocked Mal.
  */
+import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
-import type { HearsayNode } from '../../../src/index.ts';
+import { join } from 'node:path';
+import type { HearsayNode, PeerId } from '../../../src/index.ts';
 import { runLines, runList } from '../apps.ts';
-import { saveBackup } from '../backups.ts';
-import { befriend, Nodes, settle, until, withoutKeeper, type Library } from '../nodes.ts';
+import { readBackup, saveBackup } from '../backups.ts';
+import { befriend, Nodes, RELAY, settle, until, withoutKeeper, type Library } from '../nodes.ts';
 import type { Scene } from '../scene.ts';
 import { linesOf, openText, sendFile, viewOfGroup, type GroupView } from '../views.ts';
 
@@ -109,5 +111,63 @@ export const deviceOfSecond: Scene = {
     await until(() => phone.me.devices.some(({ name }) => name.includes('update hearsay')));
     await nodes.stopAll();
     return {};
+  },
+};
+
+/**
+ * Ann has sent "tea" and edited it, which Bob has. Then she has gone back to an older copy of her database, and has
+ * sent "coffee" under the same number. Her edit names that number, and no hash.
+ */
+export const forkedEdit: Scene = {
+  name: 'forked-edit',
+  isFor: ({ minor }) => minor === 2,
+  async write({ folder, load }) {
+    const nodes = new Nodes(await load('index'), folder, withoutKeeper(2));
+    const open = async (host: string) => (await nodes.start(host)).group('trip');
+    const [dir, copy] = [join(folder, 'ann', 'db'), join(folder, 'copy')];
+    const founded = await open('ann');
+    const atBob = await (await nodes.start('bob')).accept(await founded.invite());
+    await settle();
+    await nodes.stop('ann');
+    cpSync(dir, copy, { recursive: true });
+    const trip = await open('ann');
+    await trip.send('tea');
+    await trip.edit(trip.history[0]!.id, 'green tea');
+    await until(() => linesOf(atBob).join() === 'Ann: green tea (edited)');
+    await nodes.stopAll();
+    // A node notices a new folder, and skips numbers then.
+    for (const file of readdirSync(dir)) rmSync(join(dir, file));
+    cpSync(copy, dir, { recursive: true });
+    rmSync(copy, { recursive: true });
+    await (await open('ann')).send('coffee');
+    await nodes.stopAll();
+    return {};
+  },
+};
+
+export interface FrozenRestore {
+  readonly keepers: readonly string[];
+  /** The ids of Ann's friends Bob, who is `family`, and Mal. */
+  readonly friends: readonly [bob: PeerId, mal: PeerId];
+}
+
+/** Ann's backup has been restored while her relay was away, so the new device has yet to read the later records. */
+export const restoredOffline: Scene = {
+  name: 'restored',
+  isFor: ({ minor }) => minor === 9,
+  async write({ folder, load }): Promise<FrozenRestore> {
+    const nodes = new Nodes(await load('index'), folder, withoutKeeper(9));
+    const keepers = (await nodes.start('relay', RELAY)).addresses;
+    const ann = await nodes.start('ann', { keepers, outbox: true });
+    const [bob, mal] = [await nodes.start('bob'), await nodes.start('mal')];
+    for (const friend of [bob, mal]) await befriend(ann, friend);
+    await ann.pals.meet(bob.id, ['family']);
+    await runLines(nodes.library, ann);
+    await saveBackup(ann, folder, 'ann');
+    await settle();
+    await nodes.stopAll();
+    await nodes.start('ann-restored', { keepers, outbox: true, backup: readBackup(folder, 'ann') });
+    await nodes.stopAll();
+    return { keepers, friends: [bob.id, mal.id] };
   },
 };

@@ -1,6 +1,6 @@
 /** Joins and leaves that were under way, and links that need no inviter. */
 import type { AcceptOptions } from '../../../src/index.ts';
-import { Nodes, RELAY, settle, until } from '../nodes.ts';
+import { Nodes, RELAY, settle, until, withoutKeeper } from '../nodes.ts';
 import type { Scene } from '../scene.ts';
 import { linesOf, numbered, openText, sendFile, viewOfGroup, type GroupView } from '../views.ts';
 
@@ -77,5 +77,22 @@ export const personalLink: Scene = {
     await nodes.stop('ann');
     await nodes.stopAll();
     return { keepers, link, view };
+  },
+};
+
+/** Ann has moved `trip`, in which Bob is too, to her group `next`. Bob has a group `own`. */
+export const movedGroup: Scene = {
+  name: 'moved',
+  isFor: ({ minor }) => minor === 6,
+  async write({ folder, load }) {
+    const nodes = new Nodes(await load('index'), folder, withoutKeeper(6));
+    const [ann, bob] = [await nodes.start('ann'), await nodes.start('bob')];
+    const [trip, next] = [await ann.group('trip'), await ann.group('next')];
+    for (const group of [trip, next]) await bob.accept(await group.invite());
+    await (await bob.group('own')).send('mine');
+    await trip.moveTo(next);
+    await settle();
+    await nodes.stopAll();
+    return {};
   },
 };

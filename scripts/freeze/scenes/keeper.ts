@@ -2,6 +2,8 @@
  * Kim is a friend of Ann and of Bob, and the keeper of their group `trip`. While Bob was offline, Ann has written a
  * message, sent a file and changed a document. So Bob can get those from Kim alone.
  */
+import { systemClock } from '../../../src/base/clock.ts';
+import type { GroupHandle } from '../../../src/extensions/groups/api/group-handle.ts';
 import type { Group } from '../../../src/index.ts';
 import { befriend, Nodes, settle, until } from '../nodes.ts';
 import type { Scene, Stage } from '../scene.ts';
@@ -13,6 +15,9 @@ export interface FrozenKeeper {
 
 /** The text of the document `plan`, which Bob has never had. */
 export const KEPT_PLAN = 'Kept for Bob';
+
+/** Longer than the time between two ticks of a group. */
+const TICK_MS = 12_000;
 
 const isKept = ({ keepers }: Group): boolean => keepers.some(({ hasAll }) => hasAll);
 
@@ -107,6 +112,68 @@ export const rotation: Scene = {
     await atAnn.remove(mal.id, { now: true });
     await atAnn.send('under the new key');
     await nodes.stopAll();
+    return {};
+  },
+};
+
+/** As that, after Ann's monthly rotation. A later release keeps this key, whereas it replaces that of a removal. */
+export const monthlyKey: Scene = {
+  name: 'monthly-key',
+  isFor: ({ minor }) => minor === 2,
+  async write({ folder, load }) {
+    let daysAgo = 31.5;
+    const clock = { ...systemClock, now: () => Date.now() - daysAgo * 86_400_000 };
+    const nodes = new Nodes(await load('index'), folder, { clock });
+    const open = async (host: string): Promise<Group> => (await nodes.start(host)).group('trip');
+    const founded = await open('ann');
+    await founded.send('one');
+    await (await nodes.start('bob')).accept(await founded.invite());
+    await settle(TICK_MS);
+    await nodes.stopAll();
+
+    daysAgo = 2;
+    const [ann, bob, kim] = [await nodes.start('ann'), await nodes.start('bob'), await nodes.start('kim')];
+    for (const member of [ann, bob]) await befriend(kim, member);
+    const both = [await ann.group('trip'), await bob.group('trip')];
+    await until(() => both.every(isKept));
+    await nodes.stopAll();
+
+    // A device rotates once it has caught up with a neighbour.
+    daysAgo = 0;
+    const atAnn = await open('ann');
+    await (await nodes.start('cat')).accept(await atAnn.invite());
+    await settle(TICK_MS);
+    await atAnn.send('under the new key');
+    await nodes.stopAll();
+    return {};
+  },
+};
+
+/** Ann has taken back a message that Kim keeps, in a page that had yet to load the code for keepers. */
+export const unredacted: Scene = {
+  name: 'unredacted',
+  isFor: ({ minor }) => minor === 3,
+  async write({ folder, load }) {
+    const nodes = new Nodes(await load('index'), folder);
+    const [ann, kim] = [await nodes.start('ann'), await nodes.start('kim')];
+    await befriend(kim, ann);
+    const trip = await ann.group('trip');
+    await (await nodes.start('bob')).accept(await trip.invite());
+    await nodes.stop('bob');
+    await trip.send('by mistake');
+    await settle();
+    await until(() => isKept(trip));
+    // Outside a page, that code is attached before a group opens.
+    const handle = (await load('facade')).implementationOf(trip) as GroupHandle;
+    let keepers = {};
+    await handle.command((core) => void (keepers = Object.getPrototypeOf(core.keepers) as object));
+    await nodes.stopAll();
+    const { attach } = keepers as { attach: unknown };
+    Object.assign(keepers, { attach: () => undefined });
+    const again = await (await nodes.start('ann')).group('trip');
+    await again.takeBack(again.history[0]!.id);
+    await nodes.stopAll();
+    Object.assign(keepers, { attach });
     return {};
   },
 };

@@ -2,6 +2,9 @@
  * Under 0.1, Ann has founded groups with Bob and Mal. Under a later release, Bob has moved some to a later protocol,
  * and has then removed Mal from those and invited Cat. He has also linked a phone and made a backup.
  */
+import { cpSync, renameSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { GroupHandle } from '../../../src/extensions/groups/api/group-handle.ts';
 import type { Group, HearsayNode } from '../../../src/index.ts';
 import { saveBackup } from '../backups.ts';
 import { Nodes, settle, until, withoutKeeper } from '../nodes.ts';
@@ -95,5 +98,95 @@ export const upgrades: Scene = {
     await settle();
     await nodes.stopAll();
     return { hasLeft, groups };
+  },
+};
+
+type Replacement = (original: () => unknown, firstArgument: unknown) => unknown;
+
+/** Replaces a method for all objects of that class. @returns a function that undoes it */
+function replace(one: object, method: string, by: Replacement): () => void {
+  const shared = Object.getPrototypeOf(one) as Record<string, (...given: unknown[]) => unknown>;
+  const original = shared[method]!;
+  shared[method] = function (...given) {
+    return by(() => original.apply(this, given), given[0]);
+  };
+  return () => void (shared[method] = original);
+}
+
+/**
+ * Ann's node has crashed amid five copies of groups that 0.1 had founded:
+ * - She had moved `renewed` to v2 and `upgraded` to v3, and had invited Cat. Bob, on 0.1, has since admitted Dan,
+ *   removed Mal and written. That has reached her v1 topics, and not their successors.
+ * - She had begun to move `uncopied` to v2, which has no data yet.
+ * - She had merged her private group `merged` into Cat's, and had yet to erase it.
+ * - She had joined Cat's `unmerged`, and had yet to copy her private group of that name.
+ */
+export const unfinishedCopies: Scene = {
+  name: 'unfinished-copies',
+  isFor: ({ minor }) => minor === 12,
+  async write(stage) {
+    const first = await stage.under('0.1');
+    const moved = ['renewed', 'upgraded'];
+    await found(first, [...moved, 'uncopied']);
+    const [old, { implementationOf }] = [await first.load('index'), await stage.load('facade')];
+    const nodes = new Nodes(await stage.load('index'), stage.folder);
+    const earlier = await nodes.start('ann', {}, old);
+    for (const name of ['merged', 'unmerged']) await (await earlier.group(name)).send('alone');
+    await nodes.stopAll();
+
+    const [ann, cat] = [await nodes.start('ann', withoutKeeper(12)), await nodes.start('cat', withoutKeeper(12))];
+    const renew = async (name: string): Promise<void> => ((await ann.group(name)) as Renewable).renew();
+    await renew('renewed');
+    await (await ann.group('upgraded')).upgrade();
+    for (const name of moved) {
+      const atAnn = await ann.group(name);
+      await (await cat.accept(await atAnn.invite())).send('two');
+      await until(() => linesOf(atAnn).includes('Cat: two'));
+    }
+
+    const shellOf = async (name: string) => (implementationOf(await ann.group(name)) as GroupHandle).shell;
+    const shell = await shellOf('renewed');
+    const undo = [replace(shell.core, 'bring', () => undefined)];
+    const [bob, dan, mal] = await Promise.all(['bob', 'dan', 'mal'].map((host) => nodes.start(host, {}, old)));
+    for (const name of moved) {
+      const atBob = await bob!.group(name);
+      for (const guest of [dan!, mal!]) await guest.accept(await atBob.invite());
+      await atBob.remove(mal!.id);
+      await atBob.send('late');
+    }
+    for (const ofV1 of [shell.earlier!, (await shellOf('upgraded')).earlier!.earlier!])
+      await until(() => ofV1.core.log.high(bob!.id) === 1 && ofV1.secrets.length === 1);
+    await nodes.stop('bob', 'dan', 'mal');
+
+    // The copy of the directory, made while these steps wait, is what a crash leaves.
+    let resume = (): void => undefined;
+    const crash = new Promise<void>((resolve) => (resume = resolve));
+    const calls: Promise<unknown>[] = [];
+    async function stopAt(step: string, begin: () => Promise<unknown>, argument = ''): Promise<void> {
+      let isReached = false;
+      const wait: Replacement = (original, given) =>
+        argument === '' || String(given).includes(argument) ? ((isReached = true), crash.then(original)) : original();
+      undo.unshift(replace(shell, step, wait));
+      calls.push(begin());
+      await until(() => isReached);
+    }
+    const merge = async (name: string): Promise<Group> => {
+      await ann.group(name);
+      return ann.accept(await (await cat.group(name)).invite(), { as: name });
+    };
+    await stopAt('commandEarlier', () => merge('merged'));
+    await calls[0];
+    await stopAt('adopt', () => renew('uncopied'));
+    await stopAt('command', () => merge('unmerged'), 'discardFiles(core, entries');
+    await settle();
+    const [dir, copy] = [join(stage.folder, 'ann'), join(stage.folder, 'copy')];
+    cpSync(dir, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
+    resume();
+    await Promise.all(calls);
+    await nodes.stopAll();
+    for (const one of undo) one();
+    for (const host of ['ann', 'bob', 'cat', 'dan', 'mal']) rmSync(join(stage.folder, host), { recursive: true });
+    renameSync(copy, dir);
+    return {};
   },
 };
