@@ -10,7 +10,7 @@ import { isDetached } from '../keys/keyring.ts';
 import type { AnyHandle } from './open-group-registry.ts';
 
 const UNREACHABLE =
-  'a device of this person has missed the upgrade of the group, and exchanges no messages with this one until it follows. It follows once it has updated hearsay and reaches a member from before the upgrade or a keeper, or accepts a new invite link';
+  'a device of this person has missed the upgrade of the group, and exchanges no messages with this one until it follows. It follows once it has updated hearsay and reaches a member from before the upgrade or a keeper, or accepts a new invite link. In a group that began under protocol v1, the two may have to be online together once';
 
 /**
  * Emits `not-upgraded` once for each person concerned, until the group closes or is upgraded again. This device reaches
