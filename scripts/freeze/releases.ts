@@ -25,12 +25,11 @@ export const RELEASES: readonly Release[] = [
   { name: '0.12', commit: 'b9b302a74', minor: 12 },
 ];
 
-/** The data formats that no release writes, or not as they began. */
+/** The commits at which data formats began. Format 6 began with a draft of group protocol v3, so 0.3 stands for it. */
 export const FORMATS: readonly Release[] = [
   { name: 'format-2', commit: 'deeb0ed', minor: 0 },
   { name: 'format-4', commit: '638f125', minor: 1 },
   { name: 'format-5', commit: '480daae', minor: 1, scenes: ['friends', 'groups'] },
-  { name: 'format-6', commit: '9db1fefd', minor: 2, scenes: ['friends', 'groups'] },
   { name: 'format-7', commit: 'c7ba6cc4', minor: 3, scenes: ['friends', 'groups', 'objects'] },
   { name: 'format-8', commit: '17e023cd', minor: 5, scenes: ['relay'] },
 ];

@@ -119,11 +119,7 @@ async function write(stage: Stage, protocol: number, days: number, options: obje
 export const groups: Scene = {
   name: 'groups',
   isFor: ({ minor }) => minor >= 1,
-  write(stage) {
-    const { name, minor } = stage.release;
-    // Data format 6 came with protocol v3, between two releases.
-    return write(stage, name === 'format-6' ? 3 : Math.min(minor, 3), hasBlocks(minor) ? 270 : 3, {});
-  },
+  write: (stage) => write(stage, Math.min(stage.release.minor, 3), hasBlocks(stage.release.minor) ? 270 : 3, {}),
 };
 
 export const groupsOfV2: Scene = {
