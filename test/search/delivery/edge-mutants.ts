@@ -79,6 +79,12 @@ export const EDGE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'skip-takes-later-lines': {
     fault: 'The skip after an unblock also takes the lines that are newer than the unblock.',
     rows: ['block', 'say', 'noOutbox'],
-    changes: [['runtime/host/rumors/agent-rumors.ts', '.parts.log.rumors.lastUntil(unblockedMs)', '.last']],
+    changes: [
+      [
+        'runtime/host/rumors/agent-rumors.ts',
+        'this.#exchange.parts.log.rumors.lastUntil(unblockedMs)',
+        'this.#exchange.last',
+      ],
+    ],
   },
 };
