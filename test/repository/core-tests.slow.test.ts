@@ -22,7 +22,7 @@ test("`npm run test:core` has the core's tests of all tiers, and `PART=rest` has
       'test/node/kill.slow.test.ts',
       'test/search/delivery/core.test.ts',
       'test/search/reach/reach.test.ts',
-      'test/wire/versions.test.ts',
+      'test/wire/refused-releases.test.ts',
       'test/tabs/browser/page-end.test.ts',
       'test/tools/cli/relay.test.ts',
     ]),
