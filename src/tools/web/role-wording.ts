@@ -55,5 +55,5 @@ export function unheardOwnerText(unheard: readonly string[]): string {
 
 /** The warning before a group is upgraded to protocol v3, which has roles. */
 export const UPGRADE =
-  'Upgrading keeps all people and messages, and cannot be undone. The person who started the group becomes its owner, and can name admins. Friends who have not updated hearsay get nothing new here until they do. If one of them removes a person or a device before updating, everything that this person or device wrote since the upgrade is deleted for all.';
+  'Upgrading keeps all people and messages, and cannot be undone. The person who started the group becomes its owner, and can name admins. If a friend who has not heard of the upgrade yet removes a person or a device, everything that this person or device wrote since the upgrade is deleted for all.';
 export const UPGRADED = 'This group was upgraded, so it can have an owner and admins now.';

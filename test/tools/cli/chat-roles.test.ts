@@ -119,7 +119,7 @@ test('an upgrade warns of friends who have not updated, and everybody is told, a
   await world.until(ann.trip.leave());
   await world.settle();
   const [atBob, atCat] = [await chatAt(world, bob), await chatAt(world, cat)];
-  expect(await atBob('upgrade')).toContain('Friends who have not updated hearsay get nothing new');
+  expect(await atBob('upgrade')).toContain('a friend who has not heard of the upgrade yet');
   expect(bob.trip.protocolVersion).toBe(2);
   for (const said of [await atBob('upgrade'), await atCat()]) expect(said).toMatch(/^This group was upgraded/);
   expect(await atCat('upgrade')).toBe('This group is up to date.');

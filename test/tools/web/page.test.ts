@@ -589,11 +589,17 @@ const inBrowser = (): void => {
   });
 
   test('a conversation without roles is upgraded after a warning, and then has an owner', async () => {
-    const ann = await open((await start('Ann', '--dir', join(dir, 'upgrade'), '--group-protocol', '2')).url);
-    await befriend(ann, 'Bob');
+    const ann = await open((await follow(spawnFixture('tools/web/fixtures/trip', [join(dir, 'upgrade'), 'v2']))).url);
+    await openInvites(ann);
+    await choose(ann, '#place', 'trip');
+    const bob = await browser.open(await invitation(ann), 'Bob');
+    tabs.push(bob);
+    await types(bob, '#answer', 'Bob');
+    await sees(ann, 'dialog[aria-labelledby=invite]:not([open])');
+    await sees(ann, '.stage', 'Bob');
     await clicks(ann, 'You: Ann');
     await clicks(ann, 'Upgrade this conversation');
-    await sees(ann, 'dialog[open]', 'Friends who have not updated hearsay get nothing new');
+    await sees(ann, 'dialog[open]', 'a friend who has not heard of the upgrade yet');
     await clicks(ann, 'Yes, do it');
     await sees(ann, 'dialog[open]', 'You own the group');
   });

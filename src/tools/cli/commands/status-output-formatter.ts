@@ -88,7 +88,7 @@ function outboxLines(outbox: OutboxMetrics | undefined): readonly string[] {
     connecting: 'connecting',
     ready: 'connected',
     away: 'out of reach',
-    outdated: 'needs --store, or an update',
+    outdated: 'needs --store',
   };
   return [
     `envelopes ${envelopes} (${bytes(outbox.bytes)}), large messages ${bodies}, read by ${readers} of ${pals} pals`,

@@ -188,8 +188,7 @@ function AnyMember(): VNode {
       <label>
         <input type="checkbox" checked={wantsAnyMember.value} onChange={choose} /> Other members can let them in while I
         am away
-      </label>{' '}
-      {wantsAnyMember.value && <span class="quiet">Untick this if your friend has an older hearsay.</span>}
+      </label>
     </p>
   );
 }
