@@ -25,7 +25,7 @@ export interface StoreOptions {
   /**
    * `process`: acknowledged writes survive a killed process. `power`: they also survive a power cut, since each group
    * commit is synced to the disk.
-   * @defaultValue process
+   * @defaultValue power
    */
   readonly durability?: 'process' | 'power';
   /**
@@ -101,7 +101,7 @@ async function loadStore(
       database,
       limits,
       now,
-      options.durability === 'power',
+      options.durability !== 'process',
       await readCompactionState(database.db),
     );
     const damaged = await store.load((cause) => options.damaged?.(refusedBy(cause)), options.clock, options.wallClock);
