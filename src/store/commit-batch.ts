@@ -41,19 +41,27 @@ export class CommitBatch {
   /** Callbacks that run once this journal record has been written to disk, or the write has failed. */
   readonly waiting: (() => void)[] = [];
 
+  /** Set if the batch has to be written and synced, even without changes. */
+  needsSync = false;
+
   constructor(port: BatchPort) {
     this.#port = port;
   }
 
   get isEmpty(): boolean {
-    return this.#callbacks.length + this.values.size === 0;
+    return this.#callbacks.length + this.values.size === 0 && !this.needsSync;
+  }
+
+  get defersSync(): boolean {
+    return !this.needsSync && this.values.size === 0;
   }
 
   add(
-    { agent, saves = NONE, timers = NONE, remember = NONE, handed, rumors = NONE }: EventChanges,
+    { agent, saves = NONE, timers = NONE, remember = NONE, handed, rumors = NONE, defersSync }: EventChanges,
     done: CommitCallback,
   ): void {
     const mine = this.#of(agent);
+    if (defersSync !== true) this.needsSync = true;
     for (const { key, value } of saves) mine.saved.set(key, value);
     for (const { wire, atMs } of timers) mine.timers.set(wire, atMs);
     if (handed !== undefined) mine.handed = handed;

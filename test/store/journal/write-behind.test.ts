@@ -40,6 +40,7 @@ function slowDatabase(refused: (error: unknown) => void = () => undefined): {
     recover: () => Promise.resolve(),
     refused,
     rumorsFrom: () => 0,
+    syncJournal: () => undefined,
     wroteIds: () => undefined,
   };
   const end = async (error?: Error): Promise<void> => {

@@ -26,6 +26,8 @@ interface Batch {
   /** Those of them that the agent's log of rumors does not stand for. */
   unlogged?: Map<RumorId, Seen>;
   bytes: number;
+  /** Whether all events are deliveries that saved, sent and answered nothing, so that each may simply come again. */
+  isRepeatable: boolean;
 }
 
 const COUNTS = ['published', 'received', 'relayed', 'blocked'] as const;
@@ -108,6 +110,12 @@ export class TurnCommitBatcher {
     }
     batch ??= this.#open = newBatch();
     const isQuiet = event.answer === undefined && result.later.length + result.publish.length === 0;
+    if (
+      !isQuiet ||
+      event.handler !== 'onRumor' ||
+      result.saves.length + result.timers.length + result.lasting.length > 0
+    )
+      batch.isRepeatable = false;
     if (!isQuiet || batch.events.at(-1)?.run !== run) batch.events.push(ended);
     for (const { what, count } of result.counted) batch.counted[what] += count;
     for (const report of result.losses) batch.losses.push(report);
@@ -144,10 +152,10 @@ export class TurnCommitBatcher {
   write(): void {
     const batch = this.#open;
     if (batch === undefined) return;
-    const { saves, timers, remember } = batch;
+    const { saves, timers, remember, isRepeatable } = batch;
     this.#written.push(batch);
     this.#open = undefined;
-    this.#store.append({ agent: this.#agent, saves, timers, remember }, this.#done);
+    this.#store.append({ agent: this.#agent, saves, timers, remember, defersSync: isRepeatable }, this.#done);
     this.#reportLosses(batch);
   }
 
@@ -192,7 +200,17 @@ export class TurnCommitBatcher {
 
 function newBatch(): Batch {
   const counted = { published: 0, received: 0, relayed: 0, blocked: 0 };
-  return { events: [], count: 0, counted, losses: [], saves: [], timers: [], remember: [], bytes: 0 };
+  return {
+    events: [],
+    count: 0,
+    counted,
+    losses: [],
+    saves: [],
+    timers: [],
+    remember: [],
+    bytes: 0,
+    isRepeatable: true,
+  };
 }
 
 /** The seen-set entry for a delivered rumor. It is written even if the handler failed. */

@@ -76,7 +76,9 @@ test('the events of a turn are written together, and end in order', () => {
   expect(appended).toEqual([]);
   commits.write();
   commits.write();
-  expect(appended).toEqual([{ agent: 'app', saves: [...SAVES.saves, ...SAVES.saves], timers: [], remember: [] }]);
+  expect(appended).toEqual([
+    { agent: 'app', saves: [...SAVES.saves, ...SAVES.saves], timers: [], remember: [], defersSync: false },
+  ]);
   expect(log).toEqual([]);
   dones[0]?.();
   expect(log).toEqual(['first done', 'second done', 'third done']);
