@@ -63,7 +63,7 @@ async function openPage() {
   return { tab, relay, expected };
 }
 
-/** @returns a function that waits for an offer, and gives the most hops with which each offer has come */
+/** @returns a function that waits until offers have come with these hops, and expects no other offer or further hop */
 async function friendOf(tab: Tab, name: string, relay: string) {
   const node = await start({ name, keepers: [relay], outbox: true, listen: false });
   const schema = z.looseObject({ id: z.string(), what: z.string() });
@@ -80,10 +80,10 @@ async function friendOf(tab: Tab, name: string, relay: string) {
   await node.pals.redeem(decodeURIComponent(text.slice(text.indexOf('#') + 1)), { wait: true });
   await tab.press('Escape');
   await closed(tab);
-  return async (...wanted: string[]) => {
-    const hasAll = (): boolean => wanted.every((what) => what in got);
+  return async (wanted: Record<string, number>) => {
+    const hasAll = (): boolean => Object.entries(wanted).every(([what, hops]) => (got[what] ?? 0) >= hops);
     if (!hasAll()) await next(app.received$, hasAll);
-    return got;
+    expect(got).toEqual(wanted);
   };
 }
 
@@ -109,10 +109,11 @@ async function offer(tab: Tab, what: string): Promise<void> {
     await press(ann, 'Lend', 'nav');
     await find(ann, '.card b');
     expect(await texts(ann, '.card b')).toEqual(expected.toReversed());
-    const bob = await friendOf(ann, 'Bob', relay);
+    const bobHas = await friendOf(ann, 'Bob', relay);
     await press(ann, 'Bob');
     await choose(ann, 'Family');
     await ann.press('Escape');
+    await bobHas({ Tent: 1, Drill: 1, Keys: 1, Car: 1 });
     await press(ann, 'Lend', 'nav');
     await press(ann, 'Offer something');
     await find(ann, '.choice:has(:checked)', 'Only Family');
@@ -136,10 +137,11 @@ async function offer(tab: Tab, what: string): Promise<void> {
       'Ladder,One step further,Drill,Friends of friends,Car,Only Family,Keys,My friends,Tent,Friends of friends',
     );
 
-    const cat = await friendOf(ann, 'Cat', relay);
+    const catHas = await friendOf(ann, 'Cat', relay);
     await offer(ann, 'Last');
     const open = { Tent: 2, Drill: 2, Keys: 1, Ladder: 3, Last: 2 };
-    expect(await cat(...Object.keys(open))).toEqual(open);
-    expect(await bob(...Object.keys(open), 'Car')).toEqual({ ...open, Car: 1 });
+    await catHas(open);
+    // Nobody has edited the drill, so Bob's handlers do not get it again.
+    await bobHas({ ...open, Drill: 1, Car: 1 });
   });
 });
