@@ -39,7 +39,7 @@ async function measure(build, sizes) {
   const [ann, bob] = [0, 1].map(() => new Exchange(CONFIG, [0x9e3779b1, 3], io));
   const turn = (/** @type {typeof ann} */ exchange) => {
     if (exchange.record().length > 0) exchange.wrote(0);
-    exchange.serve((nowMs += STEP_MS));
+    exchange.serve((nowMs += STEP_MS), true);
   };
   const [toBob, fromAnn] = [ann.peer('bob', true), bob.peer('ann', true)];
   ann.backlogs.await(toBob, 0, nowMs);

@@ -33,6 +33,7 @@ const scenarios: readonly (readonly [name: string, scenario: Omit<Scenario, 'see
   ['full disks, slow apps, slow peers, one-way links and delayed relays', EVERYTHING],
   ['the same with a journal that takes its time', { ...EVERYTHING, diskMs: 500 }],
   ['the same with starts from checkpoints', { ...EVERYTHING, checkpoints: 0.2 }],
+  ['the same with deferred syncs and power cuts', { ...EVERYTHING, syncMs: 100 }],
 ];
 
 test.each(scenarios)(`every node in reach hears every rumor once: %s (SEED=${SEED})`, (_name, scenario) => {

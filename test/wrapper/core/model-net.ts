@@ -359,7 +359,7 @@ export class ModelNode implements ExchangeIo<ModelRumor> {
       this.#size += part.length;
     }
     if (parts.length > 0) this.exchange.wrote(position);
-    const delayMs = this.exchange.serve(this.#net.nowMs);
+    const delayMs = this.exchange.serve(this.#net.nowMs, true);
     this.#handed = this.exchange.handed;
     if (delayMs < Infinity) this.#soon(delayMs);
   }

@@ -1,6 +1,7 @@
 /**
  * Group commit for one agent: batches the events of a turn into one write, and holds back their messages until it is on
- * disk. The outcomes of the events are reported in the order in which they were handled.
+ * disk. The outcomes of the events are reported in the order in which they were handled. *On disk* means synced, except
+ * for a batch that `isRepeatable`, whose sync is deferred.
  */
 import type { CountReport, Report, Seen } from '../../../base/agent.ts';
 import { assert } from '../../../base/errors.ts';
@@ -110,12 +111,7 @@ export class TurnCommitBatcher {
     }
     batch ??= this.#open = newBatch();
     const isQuiet = event.answer === undefined && result.later.length + result.publish.length === 0;
-    if (
-      !isQuiet ||
-      event.handler !== 'onRumor' ||
-      result.saves.length + result.timers.length + result.lasting.length > 0
-    )
-      batch.isRepeatable = false;
+    batch.isRepeatable &&= isQuiet && event.handler === 'onRumor' && !changesState(ended);
     if (!isQuiet || batch.events.at(-1)?.run !== run) batch.events.push(ended);
     for (const { what, count } of result.counted) batch.counted[what] += count;
     for (const report of result.losses) batch.losses.push(report);
@@ -140,12 +136,13 @@ export class TurnCommitBatcher {
     if (event.handler === 'onRumor') batch.remember.push(heardOf(event));
   }
 
-  #isChange({ event: { handler }, result: { saves, timers, lasting, remember }, refused }: EndedEvent): boolean {
+  #isChange(ended: EndedEvent): boolean {
+    const { event, result, refused } = ended;
     // Even without changes, `onInit` must be recorded so that the next start calls `onLoad`, and `onWake` must delete
     // its timer.
-    if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
-    if (saves.length + timers.length + lasting.length > 0) return true;
-    return this.#keepsRumors && (handler === 'onRumor' || remember.length > 0);
+    if (event.handler === 'onWake' || (event.handler === 'onInit' && refused === undefined)) return true;
+    if (changesState(ended)) return true;
+    return this.#keepsRumors && (event.handler === 'onRumor' || result.remember.length > 0);
   }
 
   /** Appends the open batch to the store. */
@@ -196,6 +193,10 @@ export class TurnCommitBatcher {
       for (const what of COUNTS) if (counted[what] > 0) this.#report({ type: 'counted', what, count: counted[what] });
     for (const each of events) this.#ended(each, error);
   }
+}
+
+function changesState({ result: { saves, timers, lasting } }: EndedEvent): boolean {
+  return saves.length + timers.length + lasting.length > 0;
 }
 
 function newBatch(): Batch {

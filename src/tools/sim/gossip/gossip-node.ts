@@ -265,7 +265,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   #turn(): void {
     this.#turnAtMs = Infinity;
     if (this.#exchange.record().length > 0) this.#exchange.wrote(0);
-    this.#scheduleTurn(Math.ceil(this.#exchange.serve(this.#network.nowMs)));
+    this.#scheduleTurn(Math.ceil(this.#exchange.serve(this.#network.nowMs, true)));
   }
 
   send({ id }: Peer, frame: Uint8Array): boolean {

@@ -154,3 +154,16 @@ test('that an agent has had a rumor is written with the rest of its event, whate
     [0, [{ id, hops: 2, delivered: true, relayed: false, isDiscreet: false }]],
   ]);
 });
+
+test.each<[string, Partial<Transaction>, boolean]>([
+  ['does nothing', {}, true],
+  ['saves', SAVES, false],
+  ['sets a timer', { timers: [{ wire: '/later', atMs: 1 }] }, false],
+  ['is emitted by `received$`', { later: [{ type: 'report', report: { type: 'received' } }] } as never, false],
+  ['publishes', { publish: [{}] } as never, false],
+])('only the sync of a delivery without effects is deferred: one that %s', (_, result, defersSync) => {
+  const { appended, end } = slow();
+  const rumor = { id: '7'.repeat(64), delayMs: 0 };
+  end({ handler: 'onRumor', rumor, reach: 0, from: BOB } as AgentInput, { ...NOTHING, ...result });
+  expect(appended).toMatchObject([{ defersSync }]);
+});
