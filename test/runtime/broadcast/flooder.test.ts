@@ -142,7 +142,7 @@ function exchange(id: PeerId, send: Send): Member {
       nowMs = now;
       core.record();
       core.wrote(0);
-      return core.serve(now);
+      return core.serve(now, true);
     },
   };
 }
