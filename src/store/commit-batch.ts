@@ -41,6 +41,8 @@ export class CommitBatch {
   /** Callbacks that run once this journal record has been written to disk, or the write has failed. */
   readonly waiting: (() => void)[] = [];
 
+  #repairs: readonly Operation[] = NONE;
+
   /** Set if the batch has to be written and synced, even without changes. */
   needsSync = false;
 
@@ -68,6 +70,13 @@ export class CommitBatch {
     const index = rumors.length > 0 ? this.#rumors.push({ agent, parts: rumors }) - 1 : undefined;
     if (remember.length > 0) this.#remember(remember, mine.number);
     this.#callbacks.push({ done, place: index });
+  }
+
+  /** Adds finished operations, which precede all other changes of the batch. */
+  addRepairs(operations: readonly Operation[], done: CommitCallback): void {
+    this.#repairs = operations;
+    this.needsSync = true;
+    this.#callbacks.push({ done, place: undefined });
   }
 
   #remember(entries: readonly Remembered[], agent: number): void {
@@ -118,7 +127,7 @@ export class CommitBatch {
     const operations = agentOperations(this.#agents.values(), this.#port.numbers);
     for (const [key, value] of this.values)
       operations.push(value.length === 0 ? { type: 'del', key: valueKey(key) } : put(valueKey(key), value));
-    return operations;
+    return this.#repairs.length === 0 ? operations : [...this.#repairs, ...operations];
   }
 
   #of(agent: string): AgentChanges {

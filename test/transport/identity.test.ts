@@ -111,12 +111,12 @@ describe('openIdentity', () => {
   test('a new identity and its database stay out of the git repository around them, also with a .gitignore of the user', async () => {
     await openIdentity(join(dir, 'ann'));
     expect(await readFile(join(dir, 'ann', '.gitignore'), 'utf8')).toBe(
-      '/identity\n/identity.new\n/db/\n/db.damaged-*\n/files/\n',
+      '/identity\n/identity.new\n/db/\n/db.damaged-*\n/db.trust\n/files/\n',
     );
     await writeFile(join(dir, '.gitignore'), '/identity\nmine');
     await openIdentity(dir);
     expect(await readFile(join(dir, '.gitignore'), 'utf8')).toBe(
-      '/identity\nmine\n/identity.new\n/db/\n/db.damaged-*\n/files/\n',
+      '/identity\nmine\n/identity.new\n/db/\n/db.damaged-*\n/db.trust\n/files/\n',
     );
   });
 

@@ -16,7 +16,7 @@ const FILE_TAG = 'hearsay-identity-1';
 /** Editors and secret stores change the white space, which includes a byte order mark. */
 const FILE_FORM = /^\s*hearsay-identity-1\s+([0-9a-f]{64})\s*$/;
 /** Keeps "git add ." from publishing the node's secret key. It matches only hearsay's files: `dir` may hold others. */
-const GIT_IGNORES: readonly string[] = ['/identity', '/identity.new', '/db/', '/db.damaged-*', '/files/'];
+const GIT_IGNORES: readonly string[] = ['/identity', '/identity.new', '/db/', '/db.damaged-*', '/db.trust', '/files/'];
 /** Unix permission bits. */
 const GROUP = 0o070;
 const WORLD = 0o007;
@@ -71,6 +71,12 @@ export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
 async function hasEarlierData(dir: string): Promise<boolean> {
   const files = await readdir(join(dir, 'db')).catch(() => []);
   return files.some((file) => file.endsWith('.ldb'));
+}
+
+/** Adds the files that are new since an earlier release wrote the directory's `.gitignore`. */
+export async function extendGitIgnore(dir: string): Promise<void> {
+  const lines = (await readFile(join(dir, '.gitignore'), 'utf8')).split(/\r?\n/);
+  if (lines.includes('/db/')) await keepOutOfGit(dir);
 }
 
 /** Appends hearsay's files to the directory's `.gitignore`. At the end of the file, no other line can negate them. */

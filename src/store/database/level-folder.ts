@@ -16,6 +16,7 @@ import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
 import { expectFreeSpace, Reopener } from './reopener.ts';
 
+export { openTrustCopy } from '../trust-file.ts';
 export { recoveryOf } from './reopener.ts';
 
 const DATA_FILE: RegExp = /\.(ldb|sst|log)$/;

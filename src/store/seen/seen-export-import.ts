@@ -6,7 +6,8 @@ import * as z from 'zod/mini';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { isRumorId, MAX_SEEN_IDS, type RumorId } from '../../base/ids.ts';
 import { nodeLimits } from '../../base/limits.ts';
-import { openStore, type StoreOptions } from '../open-store.ts';
+import { openNodeStore } from '../open-node-store.ts';
+import type { StoreOptions } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
 
 /** The size and the concurrency of an import's commits. Our choice: 36 KiB of log each, and the disk is never idle. */
@@ -66,7 +67,7 @@ export async function restoreSeen(
  * Yields the entries of an agent's seen-set as lines of JSON.
  * @param dir a node's data directory, which no running node may be using
  * @param damaged called if the database was corrupt, and has been repaired or replaced
- * @throws HearsayError `HEARSAY_BAD_CONFIG` if no such agent ever ran there, and as {@link openStore}
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if no such agent ever ran there, and as {@link openNodeStore}
  */
 export async function* exportSeen(
   dir: string,
@@ -94,8 +95,8 @@ export async function* exportSeen(
  * @param damaged called if the database was corrupt, and has been repaired or replaced
  * @param isNew called if no such agent ever ran there, as before its first start on a new machine
  * @returns the number of entries read from `lines`
- * @throws HearsayError the errors of {@link restoreSeen}, as for an invalid entry, and those of {@link openStore}, if
- *   the database cannot be opened
+ * @throws HearsayError the errors of {@link restoreSeen}, as for an invalid entry, and those of {@link openNodeStore},
+ *   if the database cannot be opened
  */
 export async function importSeen(
   dir: string,
@@ -123,7 +124,7 @@ export async function importSeen(
  */
 function openWithoutEviction(dir: string, damaged: StoreOptions['damaged']): Promise<Store> {
   const limits = nodeLimits({ maxSeen: MAX_SEEN_IDS, seenRetentionMs: Number.MAX_SAFE_INTEGER });
-  return openStore({ dir }, limits, Date.now, { ...(damaged && { damaged }) });
+  return openNodeStore({ dir }, limits, Date.now, { ...(damaged && { damaged }) });
 }
 
 async function* parsed(lines: AsyncIterable<string> | Iterable<string>): AsyncGenerator<SeenEntry> {
