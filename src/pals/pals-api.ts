@@ -50,6 +50,9 @@ export interface PeopleLookup {
    * peer whom `tell` now allows gets every later message.
    */
   readmit?(): Promise<void>;
+  isTrustLost?(): boolean;
+  /** Called once the user's confirmation is saved. */
+  trustConfirmed?(): void;
   /** Resolves once these devices, if they are connected, have the apps' subscriptions, or after a short time. */
   subscribed?(devices: readonly PeerId[]): Promise<void>;
 }
@@ -149,6 +152,16 @@ export class PalsApi implements PalsHandle {
       else if (command.lists.length > 0) this.#known.trustChanged?.();
     };
     return this.#known.inOrder?.(change) ?? change();
+  }
+
+  isTrustLost(): boolean {
+    return this.#known.isTrustLost?.() === true;
+  }
+
+  async confirmTrust(): Promise<void> {
+    const confirm = (): Promise<void> => this.#invites.command({ type: 'confirm' });
+    await (this.#known.inOrder?.(confirm) ?? confirm());
+    this.#known.trustConfirmed?.();
   }
 
   blocked(): readonly PeerId[] {

@@ -51,6 +51,7 @@ export type ControlRequest =
   | { readonly do: 'meet' | 'part'; readonly peer: string; readonly lists: readonly string[] }
   | { readonly do: 'block'; readonly peer: string; readonly forget: boolean }
   | { readonly do: 'unblock'; readonly peer: string }
+  | { readonly do: 'confirm' }
   /** Returns the blocked devices, as `PeerRow`s. */
   | { readonly do: 'blocked' }
   /** Returns the `NamedExplanation` of a message, or without `id` of the app's latest. */
@@ -119,6 +120,7 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
   z.strictObject({ do: z.enum(['meet', 'part']), peer: text, lists: z.array(text) }),
   z.strictObject({ do: z.literal('block'), peer: text, forget: z.boolean() }),
   z.strictObject({ do: z.literal('unblock'), peer: text }),
+  z.strictObject({ do: z.literal('confirm') }),
   z.strictObject({ do: z.literal('blocked') }),
   z.strictObject({ do: z.literal('explain'), topic: text.nullable(), id: text.nullable() }),
   z.strictObject({ do: z.literal('pals'), list: text.nullable() }),

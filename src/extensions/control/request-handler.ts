@@ -194,6 +194,8 @@ export class RequestHandler {
         return pals.block(peerId(request.peer), { forget: request.forget });
       case 'unblock':
         return pals.unblock(peerId(request.peer));
+      case 'confirm':
+        return pals.confirmTrust();
       case 'blocked':
         return this.#rowsOf(pals.blocked());
     }
@@ -373,7 +375,7 @@ function isAboutMe(request: ControlRequest): request is MeRequest {
   return ABOUT_ME.some((one) => one === request.do);
 }
 
-const TRUST_REQUESTS = ['meet', 'part', 'block', 'unblock', 'blocked'] as const;
+const TRUST_REQUESTS = ['meet', 'part', 'block', 'unblock', 'confirm', 'blocked'] as const;
 type TrustRequest = Extract<ControlRequest, { readonly do: (typeof TRUST_REQUESTS)[number] }>;
 
 function isAboutTrust(request: ControlRequest): request is TrustRequest {

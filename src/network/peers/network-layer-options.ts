@@ -33,7 +33,7 @@ export interface NetworkLayerConfig extends DirectAddressesConfig, Pick<LinksOpt
   readonly networkKey: Uint8Array | undefined;
 }
 
-export interface NetworkLayerOptions {
+export interface NetworkLayerOptions extends Pick<LinksOptions, 'whyOffline'> {
   readonly identity: Identity;
   readonly config: NetworkLayerConfig;
   /** @defaultValue WebSockets and WebRTC */

@@ -28,7 +28,7 @@ export async function startTemporaryNode(dir: string, terminal: Terminal): Promi
 /** Reports on standard error that a node has found its database damaged. Call it right after `createNode`. */
 export async function reportDamage(node: HearsayNode, terminal: Terminal): Promise<void> {
   node.events$.subscribe((event) => {
-    if (event.type === 'damaged') note(terminal, event.error.message, 'yellow');
+    if (event.type === 'damaged' || event.type === 'trust-lost') note(terminal, event.error.message, 'yellow');
   });
   // The node reports a repair in the turn after its start, and a quick command could close it before then.
   await setImmediate();

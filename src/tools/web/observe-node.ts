@@ -17,6 +17,7 @@ const TROUBLE: ReadonlySet<NodeEvent['type']> = new Set<NodeEvent['type']>([
   'misbehaved',
   'dropped',
   'damaged',
+  'trust-lost',
 ]);
 
 /** Returns an event's text, which the page prints after the peer's name if the event has a peer. */
@@ -42,6 +43,7 @@ function nodeEventText(event: NodeEvent): string | undefined {
     case 'dropped':
       return `missed ${event.count} messages, which are gone`;
     case 'damaged':
+    case 'trust-lost':
       return event.error.message;
     default:
       return undefined;

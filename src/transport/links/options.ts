@@ -72,6 +72,8 @@ export interface LinksOptions {
   readonly needOf?: (peer: PeerId) => LinkNeed;
   /** Whether sending probes the link, for a device whose network can change unnoticed. @defaultValue false */
   readonly probesOnSend?: boolean;
+  /** While it returns an error, every dial fails with that, and no connection is accepted. */
+  readonly whyOffline?: (() => Error | undefined) | undefined;
   /** Handles dials of relay paths under this node's listening addresses. */
   readonly onVisitor?: (visitor: Visitor) => void;
   /** Without it, twins are not noticed. */

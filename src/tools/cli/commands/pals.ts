@@ -79,6 +79,9 @@ function addBlocks(pals: Command, terminal: Terminal): void {
       if ((await blocked(dir)).length === before.length)
         note(terminal, 'That peer was not blocked. See `hearsay pals blocked`.', 'yellow');
     });
+  add('confirm', 'let a node go online whose blocks or configs may be lost').action(async ({ dir }: CommonOptions) => {
+    await ask(dir, { do: 'confirm' });
+  });
   add('blocked', 'list the blocked devices')
     .addOption(jsonOption())
     .action(async ({ dir, json }: CommonOptions) => {

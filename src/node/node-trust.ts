@@ -1,0 +1,35 @@
+/** Answers the apps' questions about trust, from the pals agent and from what the extensions know of devices. */
+import type { Trust } from '../base/agent.ts';
+import type { PeerId } from '../base/ids.ts';
+import { PALS } from '../pals/messages.ts';
+import type { PeopleLookup } from '../pals/pals-api.ts';
+import { trustOf } from '../pals/trust-of.ts';
+import type { Host } from '../runtime/host/host.ts';
+import type { GroupsPart } from './groups-part.ts';
+
+/** The host and the part are made later, since they need the trust. */
+interface NodeTrustPort {
+  readonly known: PeopleLookup;
+  readonly host: () => Host;
+  readonly part: () => GroupsPart;
+}
+
+export function nodeTrust({ known, host, part }: NodeTrustPort): Trust {
+  const peek = (path: string): unknown => host().peek(PALS, path);
+  return {
+    ...trustOf(peek, known, () => host().agent(PALS)?.runner.savedStamp),
+    listed: (list) => peek(`/${list}`) as readonly PeerId[] | undefined,
+    isRemoved: (peer) => part().isRemoved(peer),
+    isCutOff: () => part().isCutOff === true,
+    // Nobody is presumed while the pals agent is not running.
+    hasAddedUser: (peer) => peek('/revision') !== undefined && part().gestures?.hasAddedUser(peer) === true,
+    isUnaware: (peer, config) =>
+      part().gestures?.isUnaware(peer) === true && !Object.values(config ?? {}).includes('anybody'),
+    personOf: (peer) => part().personOf(peer),
+    successorsOf: (peer) => part().successorsOf?.(peer),
+    isRestored: (peer) => part().isRestored?.(peer) === true,
+    restore: () => part().backups?.restore(),
+    choicesOf: (agent) => part().choicesOf(agent),
+    warnings: () => part().warnings(),
+  };
+}

@@ -1,0 +1,45 @@
+/** Keeps a node offline from a loss of its trust until the user has confirmed it. */
+import { HearsayError } from '../base/errors.ts';
+import type { NodeSetup } from './groups-part.ts';
+import type { Problems } from './problems/problems.ts';
+
+export class TrustGate {
+  readonly #events: NodeSetup['events'];
+  readonly #problems: Problems;
+  readonly #redial: () => void;
+  #isShut: boolean;
+
+  constructor({ store, events, isRelay = false }: NodeSetup, problems: Problems, redial: () => void) {
+    this.#events = events;
+    this.#problems = problems;
+    this.#redial = redial;
+    this.#isShut = store.trust.isLost && !isRelay;
+  }
+
+  get isShut(): boolean {
+    return this.#isShut;
+  }
+
+  readonly whyOffline = (): HearsayError | undefined => (this.#isShut ? trustLost() : undefined);
+
+  report(): void {
+    if (this.#isShut) this.#events.emit({ type: 'trust-lost', error: trustLost() });
+  }
+
+  /** Call it once the confirmation is saved. */
+  open(): void {
+    if (!this.#isShut) return;
+    this.#isShut = false;
+    this.#problems.solved('trust-lost');
+    this.#redial();
+  }
+}
+
+/** Its code is that of any failed dial, so that invites and relays are tried again later. */
+function trustLost(): HearsayError {
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'trust',
+    message:
+      "This node stays offline (`trust-lost`), since damage may have undone blocks, partings or saved configs. Check its friends, blocks, invites and each app's config, and then call `node.pals.confirmTrust()`, or run `hearsay pals confirm`.",
+  });
+}
