@@ -17,6 +17,7 @@ import { friends } from './scenes/friends.ts';
 import { groups, groupsOfV2 } from './scenes/groups.ts';
 import { joins, movedGroup, personalLink } from './scenes/joins.ts';
 import { keeper, keeperOfRotatedV1, keeperOfV1, monthlyKey, rotation, unredacted } from './scenes/keeper.ts';
+import { manyApps } from './scenes/many-apps.ts';
 import { callsOfThird, entriesAtSecond, longLogs, objects, skippedText } from './scenes/objects.ts';
 import {
   discreetItem,
@@ -27,7 +28,7 @@ import {
   waitingIntroduction,
   withoutItems,
 } from './scenes/outbox.ts';
-import { unfinishedCopies, upgrades } from './scenes/upgrades.ts';
+import { unerasedV1, unfinishedCopies, upgrades } from './scenes/upgrades.ts';
 
 const SCENES: readonly Scene[] = [
   friends,
@@ -42,6 +43,8 @@ const SCENES: readonly Scene[] = [
   unredacted,
   upgrades,
   unfinishedCopies,
+  unerasedV1,
+  manyApps,
   joins,
   movedGroup,
   personalLink,

@@ -7,7 +7,7 @@ import { agentOperations, type AgentChanges, type AgentNumbers } from './agent-s
 import { put, type Operation } from './database/abstract-level-operations.ts';
 import { valueKey } from './database/key-layout.ts';
 import type { JournalRecord } from './journal/record-format.ts';
-import { eraseTag, ID_RECORD_BYTES, packSeen, writeIdRecord } from './seen/id-record.ts';
+import { eraseTag, ID_RECORD_BYTES, MAX_NARROW_AGENT, packSeen, widen, writeIdRecord } from './seen/id-record.ts';
 import type { EventChanges, CommitCallback, Remembered } from './store.ts';
 
 export interface BatchPort {
@@ -87,9 +87,11 @@ export class CommitBatch {
       writeIdRecord(bytes, at, entry.id, packSeen(entry), this.#port.tagOf(entry.from), agent);
       at += ID_RECORD_BYTES;
     }
+    const isWide = agent > MAX_NARROW_AGENT;
     const hasDiscreet = entries.some(({ isDiscreet }) => isDiscreet);
-    this.#taggedIds.push(hasDiscreet ? bytes.slice() : bytes);
-    if (hasDiscreet) entries.forEach((entry, i) => entry.isDiscreet && eraseTag(bytes, i * ID_RECORD_BYTES));
+    this.#taggedIds.push(isWide || hasDiscreet ? bytes.slice() : bytes);
+    if (isWide) entries.forEach((_, i) => widen(bytes, i * ID_RECORD_BYTES, agent));
+    else if (hasDiscreet) entries.forEach((entry, i) => entry.isDiscreet && eraseTag(bytes, i * ID_RECORD_BYTES));
   }
 
   record(): JournalRecord {

@@ -1,5 +1,6 @@
 /** The friends, apps, invites and waiting messages that each release has stored. */
 import { describe, expect, test } from '@jest/globals';
+import { count, firstValueFrom } from 'rxjs';
 import { runFeed, runLines } from '../../scripts/freeze/apps.ts';
 import { backlog, KEPT_POSTS, postsOf, SMALL_WINDOW, WHISPER } from '../../scripts/freeze/scenes/backlog.ts';
 import {
@@ -11,6 +12,7 @@ import {
   viewOfFriend,
   type FrozenFriends,
 } from '../../scripts/freeze/scenes/friends.ts';
+import { APPS } from '../../scripts/freeze/scenes/many-apps.ts';
 import { next } from '../support/nodes.ts';
 import { expectSoon, openFixture, releasesOf } from './open-fixture.ts';
 
@@ -102,4 +104,18 @@ describe.each(releasesOf(backlog))('a backlog of $name', ({ name, minor }) => {
       await expectSoon(() => eve.heard, KEPT_POSTS);
       if (minor >= 9) expect(missed).toEqual([1]);
     });
+});
+
+test('apps that shared a number in the seen-set of 0.12 keep those ids, and share no later one', async () => {
+  const { nodes } = openFixture('0.12', 'many-apps');
+  const [first, other, last] = [APPS[0]!, APPS.at(-2)!, APPS.at(-1)!];
+  let ann = await nodes.start('ann');
+  const countOf = (name: string) => firstValueFrom(ann.seen(name).replay().pipe(count()));
+  const shared = await countOf(last);
+  expect(shared).toBeGreaterThan(1);
+  for (const name of [last, 'new']) await (await runLines(nodes.library, ann, name)).say('later');
+  await nodes.stopAll();
+
+  ann = await nodes.start('ann');
+  expect(await Promise.all([first, other, last, 'new'].map(countOf))).toEqual([1, shared, shared + 1, 1]);
 });

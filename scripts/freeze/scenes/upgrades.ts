@@ -190,3 +190,26 @@ export const unfinishedCopies: Scene = {
     return {};
   },
 };
+
+/** Ann and Bob have both moved a group of 0.1 to v3, and have stopped before they erased its v1 topic. */
+export const unerasedV1: Scene = {
+  name: 'unerased-v1',
+  isFor: ({ minor }) => minor === 12,
+  async write(stage) {
+    await found(await stage.under('0.1'), ['trip']);
+    const nodes = new Nodes(await stage.load('index'), stage.folder, withoutKeeper(12));
+    const { implementationOf } = await stage.load('facade');
+    const both = [await (await nodes.start('ann')).group('trip'), await (await nodes.start('bob')).group('trip')];
+    const { shell } = implementationOf(both[0]!) as GroupHandle;
+    const undo = replace(shell, 'commandEarlier', (original, given) =>
+      String(given).includes('wipe') ? new Promise(() => undefined) : original(),
+    );
+    await both[0]!.upgrade();
+    await until(() => both.every(({ protocolVersion }) => protocolVersion === 3));
+    await settle();
+    await nodes.stopAll();
+    undo();
+    for (const host of ['bob', 'mal']) rmSync(join(stage.folder, host), { recursive: true });
+    return {};
+  },
+};

@@ -6,7 +6,7 @@
  *     h incarnation                      a random id of 16 bytes; a new one tells pals that the database was lost
  *     h bringers                         a secret of 8 bytes, see below
  *     m <key>                            a node-wide value
- *     a <length> <agent> ran             the one-byte number by which the seen-log refers to the agent
+ *     a <length> <agent> ran             the number by which the seen-log refers to the agent
  *     a <length> <agent> saved <key>     a saved value, or the stub of a cold one: 0xff, and its length in 4 bytes
  *     a <length> <agent> timer <wire>    a timer's deadline, ms since 1970 as a double
  *     a <length> <agent> handed          the agent has processed its rumors up to this number, a double

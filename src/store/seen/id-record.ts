@@ -2,12 +2,13 @@
  * The binary format of an id record: one entry of the seen-set, as the journal and the seen-log store it.
  *
  *     32 bytes  the rumor's id
- *     1 byte    bits 7-4: the most hops that any copy of the rumor had left; bits 3-2: reserved, zero;
+ *     1 byte    bits 7-4: the most hops that any copy of the rumor had left; bit 3: reserved, zero; bit 2: wide;
  *               bit 1: this node has published or forwarded the rumor; bit 0: the agent has received it
  *     2 bytes   hash of the peer that sent the rumor, see sender-hash-tags.ts
  *     1 byte    a number that stands for the agent that saw the rumor, see agent-state-persistence.ts
  *
- * Sans-I/O.
+ * A *wide* record is of an agent whose number is above 255. Its last three bytes are that number, with the high byte
+ * last. After a restart, fair eviction therefore takes such an agent for the one sender of its ids. Sans-I/O.
  */
 import type { Seen } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
@@ -15,11 +16,14 @@ import { ID_BYTES, readHex, writeHex, type RumorId } from '../../base/ids.ts';
 
 export const ID_RECORD_BYTES: number = ID_BYTES + 4;
 
+/** The highest number of an agent whose records are not wide. */
+export const MAX_NARROW_AGENT = 255;
+
 const MAX_HOPS = 15;
 const DELIVERED = 1;
 const RELAYED = 2;
-const RESERVED = 0x0c;
-const FLAGS = 0x0f;
+const WIDE = 4;
+const RESERVED = 8;
 const HOPS = 0xf0;
 
 // All 256 states, so that reading one allocates nothing.
@@ -38,9 +42,9 @@ export function unpackSeen(state: number): Seen {
   return STATES[state & 0xff]!;
 }
 
-/** Merges two state bytes: the higher hop count wins, and flags stay set. */
+/** Merges two state bytes: the higher hop count wins, and flags stay set. The record of `a` keeps its layout. */
 export function mergeStates(a: number, b: number): number {
-  return Math.max(a & HOPS, b & HOPS) | ((a | b) & FLAGS);
+  return Math.max(a & HOPS, b & HOPS) | ((a | b) & (DELIVERED | RELAYED)) | (a & WIDE);
 }
 
 /** Encodes one id record at offset `at`. `tag` is the sender's 16-bit hash, and `agent` the agent's one-byte number. */
@@ -69,9 +73,15 @@ export function eraseTag(bytes: Uint8Array, at: number): void {
   bytes.fill(0, at + ID_BYTES + 1, at + ID_BYTES + 3);
 }
 
+/** Makes the id record at offset `at` a wide one, which has the agent's number in place of the sender's hash. */
+export function widen(bytes: Uint8Array, at: number, agent: number): void {
+  bytes.set([bytes[at + ID_BYTES]! | WIDE, agent >>> 8, agent, agent >>> 16], at + ID_BYTES);
+}
+
 /** Reads the number of the rumor's agent (see agent-state-persistence.ts) from the id record at offset `at`. */
 export function agentAt(bytes: Uint8Array, at: number): number {
-  return bytes[at + ID_BYTES + 3]!;
+  const last = bytes[at + ID_BYTES + 3]!;
+  return (bytes[at + ID_BYTES]! & WIDE) === 0 ? last : (last << 16) | tagAt(bytes, at);
 }
 
 /** Whether `value` is one or more whole id records, none of which has a reserved bit set. */
