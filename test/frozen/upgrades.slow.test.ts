@@ -1,14 +1,20 @@
 /** Groups that have changed their protocol, under an earlier release or now. */
+import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { readBackup } from '../../scripts/freeze/backups.ts';
 import type { FrozenGroups } from '../../scripts/freeze/scenes/groups.ts';
 import { EARLY_PLAN, upgrades, type FrozenUpgrades } from '../../scripts/freeze/scenes/upgrades.ts';
 import { linesOf, namesOf, openText, viewOfGroup } from '../../scripts/freeze/views.ts';
+import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { shownGroupOf } from '../../src/extensions/groups/api/group-internals.ts';
-import { contextOf } from '../../src/extensions/groups/keys/group-credentials.ts';
+import { GROUPS, type SavedGroup } from '../../src/extensions/groups/invites/group-registry-agent.ts';
+import { contextOf, topicOf } from '../../src/extensions/groups/keys/group-credentials.ts';
 import { hasValidSignature } from '../../src/extensions/groups/keys/keyring.ts';
+import { moveV1Groups } from '../../src/extensions/groups/lifecycle/from-v1/find-v1-groups.ts';
 import type { HearsayNode } from '../../src/index.ts';
 import * as yjs from '../../src/integrations/yjs/index.ts';
+import { dataIn } from '../../src/marks/payload-cbor-codec.ts';
+import { openStore } from '../../src/store/open-store.ts';
 import { expectSoon, openFixture, releasesOf, stored } from './open-fixture.ts';
 
 describe.each(releasesOf(upgrades))('upgrades of $name', ({ name, minor }) => {
@@ -111,6 +117,30 @@ test('the copies of v1 groups that 0.12 has left unfinished are completed', asyn
     expect(shownGroupOf(await stored(ann, 'renewed')).shell.core.ring.current).toBeDefined();
     await nodes.stopAll();
   }
+});
+
+test('the move from v1 tells a finished merge of 0.12 from an unfinished one', async () => {
+  const { nodes } = openFixture('0.12', 'unfinished-copies');
+  const store = await openStore({ dir: join(nodes.folder, 'ann') }, DEFAULT_NODE_LIMITS, Date.now);
+  await moveV1Groups(store);
+  const records = await store.readValues(GROUPS, ['group/merged', 'group/unmerged']);
+  await store.close();
+  expect(records.map((record) => (dataIn(record) as SavedGroup).before?.isCopied)).toEqual([true, false]);
+});
+
+test('a v1 topic that 0.12 had yet to erase does not overwrite the v2 topic, which serves older backups', async () => {
+  const { nodes } = openFixture('0.12', 'unerased-v1');
+  const store = await openStore({ dir: join(nodes.folder, 'ann') }, DEFAULT_NODE_LIMITS, Date.now);
+  const { before } = dataIn((await store.readValues(GROUPS, ['group/trip']))[0]) as SavedGroup;
+  const statements = async () => dataIn((await store.readValues(topicOf(before!), ['roll']))[0]);
+  const frozen = await statements();
+  await moveV1Groups(store);
+  const moved = await statements();
+  await store.close();
+  expect([before!.before, moved]).toEqual([expect.anything(), frozen]);
+
+  const trip = await stored(await nodes.start('ann'));
+  expect([trip.protocolVersion, linesOf(trip), namesOf(trip)]).toEqual([3, ['Ann: one'], ['Ann', 'Bob']]);
 });
 
 describe.each([2, 3])('a group of 0.1 under protocol v%i', (protocol) => {
