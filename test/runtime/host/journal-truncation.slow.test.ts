@@ -1,7 +1,7 @@
 /** Random histories under a small journal, and the bounds that take many rumors to reach. */
 import { expect, test } from '@jest/globals';
 import { seededRandom } from '../../../src/base/random.ts';
-import { MAX_RUMORS } from '../../../src/runtime/host/rumors/agent-rumors.ts';
+import { MAX_RUMORS } from '../../../src/runtime/host/rumors/stored-log.ts';
 import { Town } from '../../extensions/outbox/visitors.ts';
 import { next } from '../../support/nodes.ts';
 import { countOf, LARGE, linesOf, SmallTown } from './small-journal.ts';

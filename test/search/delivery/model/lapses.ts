@@ -162,16 +162,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       return hasRefused && sender.policies(message.tick).some(lacksBacklog);
     },
   },
-  'rests-without-log': {
-    class: 'choice',
-    isCore: true,
-    manual: 'The waiting messages stay on disk without an event, and move only when `durable` returns.',
-    promises: ['order'],
-    applies: (_, { phone, sender, message }) =>
-      [phone, sender].some(
-        (one) => one && message?.holders.has(one) && !one.policy.isVolatile && !wasDurable(one, message.tick),
-      ),
-  },
   'answer-overtakes': {
     class: 'choice',
     isCore: true,

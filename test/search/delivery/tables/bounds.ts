@@ -57,7 +57,7 @@ const ROWS = {
     values: [64],
     load: MANY_LINES,
     gauge: ['runtime/exchange/rumor-log.ts', 'rumors.capacity * RETAINED_SHARE', 'first >= this.#config.maxRumors'],
-    home: 'runtime/host/rumors/agent-rumors.ts',
+    home: 'runtime/host/rumors/stored-log.ts',
   },
   FIRST_CAPACITY: {
     values: [2, 4],
