@@ -25,6 +25,15 @@ if (typeof crc32 !== 'function')
 /** Whether this platform retains data reliably enough that a node acts as a keeper for friends by default. */
 export const hasDurableStorage = true;
 
+/** Always `false`: only browsers evict storage. */
+export function isEvictable(): boolean {
+  return false;
+}
+
+export function onEvictable(_run: () => void): () => void {
+  return () => undefined;
+}
+
 /** Whether `onWake` reports each change of this device's network. */
 export const seesNetworkChanges = true;
 

@@ -8,7 +8,7 @@ import type { GroupUpdate } from '../groups/core/group-update-types.ts';
 import { isKeeperAway } from '../groups/keepers/client/named-keeper-state.ts';
 import { TICK_MS } from '../groups/presence/failure-detector.ts';
 import type { AppEvents } from '../../node/app-events.ts';
-import { StatusStream, type AppStatus, type OnlineStatus } from '../../node/status/status-stream.ts';
+import { StatusStream, storageFlags, type AppStatus, type OnlineStatus } from '../../node/status/status-stream.ts';
 import { AppLogStatus } from './app-log-status.ts';
 import type { InGroupAppHost } from './in-group-app-host.ts';
 import { UnconfirmedEntries } from './unconfirmed-entries.ts';
@@ -84,6 +84,7 @@ export class GroupStatus {
       ...(isKeeperAway(shell) && { isKeeperAway: true }),
       ...(isKeeperAway(shell) && shell.port.keepers.hasClockSkew && { hasClockSkew: true }),
       ...this.#events.status,
+      ...storageFlags(),
     };
   }
 
