@@ -4,8 +4,9 @@
  * keepers, the command would neither read nor tell the app's relay. The records are files, since the command needs them
  * before the database is open.
  */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { writeSynced } from '../../base/util/sync-file.ts';
 import type { RecordedOptions } from './controlled-node.ts';
 
 /** The two go together: `keepers` without `outbox` would erase the app's outbox. */
@@ -39,7 +40,7 @@ export async function readKeeperOptions(dir: string): Promise<KeeperOptions> {
 /** Never rejects, since a node must also start on a full disk. The next start then tries again. */
 export async function recordStart(dir: string, { name = '', keepers, outbox }: RecordedOptions): Promise<void> {
   const write = async (record: RecordName, text: string): Promise<void> => {
-    if ((await read(dir, record)) !== text) await writeFile(join(dir, 'db', record), text).catch(() => undefined);
+    if ((await read(dir, record)) !== text) await writeSynced(join(dir, 'db', record), text).catch(() => undefined);
   };
   await write('name-option', name);
   await write('keepers-option', JSON.stringify({ keepers, outbox }));

@@ -1,7 +1,9 @@
 /** Creates a file exclusively (`O_EXCL`), readable only by its owner. */
 import { open } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { HearsayError } from '../../base/errors.ts';
 import { rm } from '../../base/util/retry-while-held.ts';
+import { syncDirectoryAsync } from '../../base/util/sync-directory.ts';
 
 /**
  * @param make produces the content. It runs after the file is created, so that an unwritable path fails early
@@ -23,6 +25,7 @@ export async function writeNewFile<T extends { readonly data: Uint8Array }>(
     });
     await file.sync();
     await file.close();
+    await syncDirectoryAsync(dirname(path));
     return made;
   } catch (error) {
     await file.close().catch(() => undefined);

@@ -5,7 +5,7 @@
  * overrides it.
  */
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { readNameOption } from '../../extensions/control/last-start.ts';
@@ -13,6 +13,7 @@ import type { NodeStatus } from '../../extensions/control/request-handler.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { ask, isRunning } from './control-client.ts';
 import { rm } from '../../base/util/retry-while-held.ts';
+import { writeSynced } from '../../base/util/sync-file.ts';
 
 /**
  * An empty file that marks the saved name as changed while the node was stopped. Passing that name to the node is not
@@ -34,7 +35,7 @@ export async function nameOptionFor(dir: string): Promise<{ readonly name?: stri
 
 /** Saves the display name. Call this after the node has started, so that the node has validated the name. */
 export async function saveName(dir: string, name: string | undefined): Promise<void> {
-  if (name !== undefined) await writeFile(join(dir, 'name'), name);
+  if (name !== undefined) await writeSynced(join(dir, 'name'), name);
 }
 
 /** The running node's name, or else the saved one. Opening the database could repair or prune it silently. */
@@ -47,7 +48,7 @@ export async function currentName(dir: string): Promise<string> {
 /** Changes the display name, at once if a node runs in `dir`, and otherwise for its next start. */
 export async function changeName(dir: string, name: string): Promise<void> {
   if (await isRunning(dir)) await ask(dir, { do: 'rename', name });
-  else await writeFile(join(dir, PENDING), '');
+  else await writeSynced(join(dir, PENDING), '');
   await saveName(dir, name);
 }
 

@@ -23,7 +23,7 @@ import { readHex, type PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { giveBack } from '../../../base/util/buffer-pool.ts';
 import { safeName, safeType, sizeOf, type Attachment } from './attachment.ts';
-import { CHUNK_BYTES, HASH_BYTES, HASHES, type ChunkRange } from './chunk-layout.ts';
+import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, type ChunkRange } from './chunk-layout.ts';
 import { bytesOfOthers, SOMEBODY, filesToEvict, US } from './storage/file-eviction.ts';
 import { closed, gone } from './file-errors.ts';
 import { isDiskFull, notDeleted, notRead, notSaved, stopped } from './io-errors.ts';
@@ -85,6 +85,8 @@ export class Files {
   /** True once the app was warned that not all automatic downloads fit the quota. */
   #isFull = false;
   readonly #deleting = new Set<string>();
+  /** The downloaded files that are readable, and not synced yet. */
+  readonly #syncing = new Map<string, Promise<unknown>>();
   #isClosed = false;
   /** An upper bound on the bytes of others' files, so that they are counted only when the quota may be exceeded. */
   #takenBytes: number;
@@ -280,6 +282,8 @@ export class Files {
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
     const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
     if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
+    // A member who leaves deletes its copy once its probe of the last chunk is granted.
+    if (bytes === 1 && chunk === chunksOf(file) - 1 && !(await this.#isSynced(file))) return answer(BUSY);
     const giving = this.#servingBytes.get(from) ?? 0;
     if (giving + bytes > MAX_SERVING_BYTES || this.#port.bulkTransfers.isFull(from)) return answer(BUSY);
     this.#servingBytes.set(from, giving + bytes);
@@ -320,6 +324,11 @@ export class Files {
     await this.#store.check?.(file).catch(notRead);
     // The file was deleted or the group closed meanwhile, so no download may begin.
     if (this.#isClosed || (wasWhole && this.#deleting.has(file))) throw gone(file);
+  }
+
+  async #isSynced(file: string): Promise<boolean> {
+    while (this.#syncing.has(file)) await Promise.allSettled([this.#syncing.get(file)]);
+    return this.isWhole(file);
   }
 
   #has(file: string, chunk: number): boolean {
@@ -412,7 +421,8 @@ export class Files {
   #finish(load: Load, from: number): void {
     const { file } = load;
     this.#newest = file;
-    const saved = this.#store.finish(file);
+    const saved = this.#store.finish(file).finally(() => this.#syncing.delete(file));
+    this.#syncing.set(file, saved);
     this.#complete(load, from);
     this.#port.arrived(file);
     saved.then(() => this.#makeRoom()).catch((cause: unknown) => this.#warnNotSaved(cause));

@@ -1,6 +1,7 @@
 /**
  * Finds out whether a member has a complete copy of a file. The protocol has no such query, so this requests one byte
- * of each chunk, which a member grants only for a chunk that it has verified. I/O adapter.
+ * of each chunk, which a member grants only for a chunk that it has verified, and for the last one only once the whole
+ * file is synced. I/O adapter.
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';

@@ -5,6 +5,8 @@ import { from, lastValueFrom, mergeMap } from 'rxjs';
 import { allAttachmentsIn, type Attachment } from '../../../extensions/groups/files/attachment.ts';
 import type { ChatGroup } from '../../../extensions/control/cli-chat-backend.ts';
 import { payloadText } from '../../../base/util/payload-text.ts';
+import { syncDirectoryAsync } from '../../../base/util/sync-directory.ts';
+import { syncFile } from '../../../base/util/sync-file.ts';
 
 /** Unsaved attachments retained for `/save`. `MAX_NAMES` bounds the file names tried for each (our choices). */
 const MAX_FILES = 100;
@@ -96,6 +98,8 @@ async function copyTo(folder: string, given: string, source: string): Promise<st
       // Make the saved file writable, since it inherits the read-only mode of the node's copy. Ignore a failure: some
       // file systems have no modes.
       await chmod(destination, 0o600).catch(() => undefined);
+      await syncFile(destination);
+      await syncDirectoryAsync(folder);
       return destination;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || number === MAX_NAMES) throw error;

@@ -18,6 +18,7 @@ import type {
   GroupFile,
 } from '../../../../src/extensions/groups/files/file-api-interfaces.ts';
 import { BUSY, readChunkRequest } from '../../../../src/extensions/groups/files/chunk-request.ts';
+import { RemoteCopyProbe } from '../../../../src/extensions/groups/files/remote-copy-probe.ts';
 import { serveFile } from '../../../../src/extensions/groups/files/streaming/http-file-handler.ts';
 import type { FileStore } from '../../../../src/extensions/groups/files/storage/file-store.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
@@ -291,4 +292,32 @@ test('a stream of a file that the disk cannot read fails as the store, and not a
   fileStore.read = () => Promise.reject(new Error('EIO'));
   await expect(files.read(file, 0)).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
   await files.close();
+});
+
+test("a leaver's probe finds a downloaded file whole only once it is synced", async () => {
+  const takes: Parameters<FilesPort['bulkTransfers']['expect']>[1][] = [];
+  const [{ port }, fileStore] = [new Member(), await store()];
+  const send: FilesPort['bulkTransfers']['send'] = (_to, number, form, parts) =>
+    takes[number - 1]!(concat(parts), 0, form);
+  const ann = new Files(await store(), { ...port, bulkTransfers: { ...port.bulkTransfers, send } });
+  const bob = new Files(fileStore, {
+    ...port,
+    bulkTransfers: { ...port.bulkTransfers, expect: (_from, take) => takes.push(take) },
+    tell: (_to, question, answer) => void ann.asked(ANN, question, answer),
+  });
+  const finish = fileStore.finish.bind(fileStore);
+  let endSync = (): void => undefined;
+  const sync = new Promise<void>((resolve) => (endSync = resolve));
+  fileStore.finish = (name) => finish(name).then(() => sync);
+  const { file } = await ann.attach(new Uint8Array(1_000), {});
+  await bob.whole(file);
+
+  const reads = jest.spyOn(fileStore, 'read');
+  const tell: FilesPort['tell'] = (_to, request, answer) => void bob.asked(ANN, request, answer);
+  const probed = new RemoteCopyProbe({ ...port, tell }, ANN).next(file);
+  await new Promise(setImmediate);
+  expect(reads).not.toHaveBeenCalled();
+  endSync();
+  expect(await probed).toBe('whole');
+  await Promise.all([ann.close(), bob.close()]);
 });

@@ -1,6 +1,6 @@
 /**
  * Stores a group's files in a folder, in Node. `<file>` has the plain content. `<file>.part` has the sender's id and
- * the hashes of the chunks, and is renamed to `<file>.whole` once the content is durable. So after a crash each chunk
+ * the hashes of the chunks, and is renamed to `<file>.whole` once both are synced. So after a crash each chunk
  * of a partial file is verified again, and a power cut leaves no corrupt file.
  *
  * Apps get the path of a complete file, and could change it. So the file is read-only, and its modification time is
@@ -19,12 +19,14 @@ import {
   writeFile,
   type FileHandle,
 } from 'node:fs/promises';
-import { basename, extname, join } from 'node:path';
+import { basename, dirname, extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { hash } from '#ciphers';
 import { concat } from '../../../../base/util/concat.ts';
 import { makeDirectory } from '../../../../base/util/mkdir.ts';
 import { open, rename, retryWhileHeld, rm } from '../../../../base/util/retry-while-held.ts';
+import { syncDirectoryAsync } from '../../../../base/util/sync-directory.ts';
+import { syncFile } from '../../../../base/util/sync-file.ts';
 import { HearsayError } from '../../../../base/errors.ts';
 import { readHex, writeHex } from '../../../../base/ids.ts';
 import { lend } from '../../../../base/util/buffer-pool.ts';
@@ -115,7 +117,7 @@ export async function openFileStore(dir: string, group: string, isGuest: boolean
     const { buffer } = await about.read(new Uint8Array(SENDER_BYTES), 0, SENDER_BYTES, 0);
     const { mtimeMs, size } = await about.stat();
     await about.close();
-    // After a power cut, the hashes may be missing.
+    // 0.12 did not sync the hashes, so a power cut may have taken them.
     const isWhole = state === 'whole' && size === SENDER_BYTES + lengthOf(file, HASHES);
     files.set(file, { by: readHex(buffer, 0), atMs: mtimeMs, isWhole });
   }
@@ -164,7 +166,7 @@ class Folder implements FileStore {
       // The same file is here already, so discard the new copy. Replacing the existing one would invalidate any `Blob`
       // of it that the app holds.
       await rm(this.pathOf(name));
-      await writeFile(this.#aboutOf(file), senderOf(US), { flag: 'r+' });
+      await writeFile(this.#aboutOf(file), senderOf(US), { flag: 'r+', flush: true });
       this.files.set(file, { ...known, by: US });
       return;
     }
@@ -291,8 +293,10 @@ class Folder implements FileStore {
     if (!before.isWhole) this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     try {
-      await retryWhileHeld(() => syncReadOnly(this.pathOf(file)));
-      await rename(`${this.pathOf(file)}.part`, `${this.pathOf(file)}.whole`);
+      const path = this.pathOf(file);
+      await Promise.all([retryWhileHeld(() => syncReadOnly(path)), syncFile(`${path}.part`)]);
+      await rename(`${path}.part`, `${path}.whole`);
+      await syncDirectoryAsync(this.#path);
     } catch (error) {
       if (this.files.has(file)) this.files.set(file, { ...before, isWhole: false });
       throw error;
@@ -345,13 +349,15 @@ class Folder implements FileStore {
   async remove(file?: string): Promise<void> {
     if (file === undefined) {
       await this.close();
-      return rm(this.#path, { recursive: true, force: true });
+      await rm(this.#path, { recursive: true, force: true });
+      return syncDirectoryAsync(dirname(this.#path)).catch(unlessMissing);
     }
     this.files.delete(file);
     await this.#locks.run(file, async () => {
       this.files.delete(file);
       await this.#letGo(file);
       for (const end of ['', '.part', '.whole']) await rm(this.pathOf(file) + end, { force: true });
+      await syncDirectoryAsync(this.#path).catch(unlessMissing);
     });
   }
 
