@@ -20,6 +20,7 @@ const SHORT = {
   throughput: ['--nodes', '10', '--bytes', '256', '--processes', '2', '--seconds', '0.3'],
   latency: ['--nodes', '10', '--seconds', '0.5', '--systems', 'ws'],
   request: ['--messages', '20'],
+  publish: ['--seconds', '0.2'],
   'low-rate': ['--nodes', '6', '--seconds', '0.3', '--systems', 'ws'],
   idle: ['--nodes', '12', '--seconds', '0.2', '--systems', 'ws'],
   join: ['--nodes', '10', '--messages', '1', '--systems', 'gossipsub-unsigned,ws'],

@@ -3,10 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import process, { argv, exit } from 'node:process';
 import { BASELINE_VARIABLE } from './lib/baseline.js';
+import { DURABILITY_VARIABLE } from './lib/durability.js';
 import { prepare } from './lib/prepare.js';
 import { scripts } from './lib/scripts.js';
+import { runMetered } from './lib/syncs.js';
 
 prepare();
+const syncsAt = argv.indexOf('--syncs');
+if (syncsAt >= 0) exit(runMetered(argv[syncsAt + 1] ?? '', argv.toSpliced(syncsAt, 2).slice(1)));
 const script = scripts.get(argv[2] ?? '');
 if (script !== undefined) {
   // In a process of its own, since scripts read their arguments and fork themselves.
@@ -48,6 +52,7 @@ function options() {
 
 const given = options();
 if (given.baseline !== undefined) process.env[BASELINE_VARIABLE] = resolve(given.baseline);
+if (given.durability !== undefined) process.env[DURABILITY_VARIABLE] = given.durability;
 if (given.scenario === 'headline') {
   const beganMs = performance.now();
   setTimeout(() => {

@@ -1,6 +1,7 @@
 /** Measures all systems under one setting. They take turns, so that disturbances of the machine affect them equally. */
 import { LoadWatch, MAX_FOREIGN_SHARE } from './machine.js';
 import { median } from './statistics.js';
+import { countSyncs } from './syncs.js';
 
 /** @import { Column, Fixture, Options, Sample, Scenario, Setting } from './types.d.mts' */
 
@@ -72,7 +73,9 @@ async function inTurns(scenario, setting, options, say, fixtureOf) {
         const seconds = PATIENCE_SECONDS + (options.seconds ?? Number(setting['seconds'] ?? 0));
         const fixture = await fixtureOf(system);
         const measure = () => within(seconds, scenario.measure(system, setting, options, fixture));
+        const syncsEach = countSyncs();
         const { sample, foreignShare } = await undisturbed(measure, options, say);
+        if (syncsEach(1) !== undefined) say(`  ${syncsEach(1)} syncs`);
         if (sample === undefined) {
           taken.delete(system);
           continue;

@@ -20,8 +20,9 @@ export function faultsOf({ name, columns }, results) {
     ...lossless.flatMap(({ system, deliveredShare = 1 }) =>
       deliveredShare === 1 ? [] : [`${system} delivered only ${deliveredShare} of all messages.`],
     ),
+    // Syncs are counted only with `--syncs`.
     ...columns.flatMap((column) =>
-      Number.isFinite(figure(ours, column.name)) ? [] : [`hearsay has no ${column.name}.`],
+      column.name === 'syncs' || Number.isFinite(figure(ours, column.name)) ? [] : [`hearsay has no ${column.name}.`],
     ),
     ...(name === LOSSY && ours?.['linksShare'] !== 1 ? ['hearsay lost links.'] : []),
   ].map((fault) => `${name}: ${fault}`);

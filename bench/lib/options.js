@@ -10,6 +10,8 @@ export const USAGE = `usage: npm run bench -- <scenario> [options]
   --json               also print one JSON object per setting, at the end
   --systems a,b        measure only these systems, and hearsay
   --baseline dir       also measure the build of hearsay in that directory
+  --durability d       process or power, for hearsay in Node, its baseline and JetStream
+  --syncs real|ms      count the syncs, and emulate them with that delay; also for scripts
   --repetitions n      repetitions for each system (default: 5)
   --seconds n          length of a repetition
   --seed n             seed of the graph (default: 1)
@@ -37,6 +39,7 @@ export function parseOptions(args) {
       'tolerate-load': flag,
       systems: text,
       baseline: text,
+      durability: text,
       repetitions: text,
       seconds: text,
       seed: text,
@@ -58,6 +61,7 @@ export function parseOptions(args) {
     tolerateLoad: values['tolerate-load'],
     systems: values.systems?.split(','),
     baseline: values.baseline,
+    durability: values.durability,
     profile: values.profile,
     seed: number('seed', values.seed) ?? 1,
     repetitions: number('repetitions', values.repetitions),

@@ -1,10 +1,11 @@
-/** One end of a request and its answer, in a process of its own, for each compared system. */
+/** One end of a request and its answer, or of a stream of lines, in a process of its own, for each compared system. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import process from 'node:process';
 import { importBaseline, importBuild } from './baseline.js';
 import { serve } from './child.js';
 import { nowMs } from './message.js';
+import { durabilityOption } from './durability.js';
 import { temporaryFolder } from './temporary-folder.js';
 
 const TEXT_BYTES = 100;
@@ -15,7 +16,7 @@ const TEXT_BYTES = 100;
  * @property {any} offer what the answering end has given for the asking one. The answering end has none
  * @property {string} broker the address of the NATS server
  */
-/** @typedef {{ offer?: unknown, send(text: string): unknown, close?(): Promise<unknown> }} End */
+/** @typedef {{ offer?: unknown, send(text: string): unknown, publish?(text: string): Promise<unknown>, close?(): Promise<unknown> }} End */
 
 /** @param {import('node:net').AddressInfo | string | null} address */
 const portOf = (address) => /** @type {import('node:net').AddressInfo} */ (address).port;
@@ -37,13 +38,14 @@ async function startBot({ createNode, handlers, withGossip }, { got, offer }) {
     schema: z.object({ to: z.string(), text: z.string() }),
     audience: (/** @type {{ to: string }} */ { to }) => ({ to: [{ person: to }] }),
   };
-  const node = await createNode({ dir: temporaryFolder(), listen: 'ws://127.0.0.1:0' });
+  const node = await createNode({ dir: temporaryFolder(), listen: 'ws://127.0.0.1:0', ...durabilityOption() });
   const target = handlers(bot, { [sent]: { send: 'send' }, [taken]: { receive: 'onText' } });
-  await node.run('bot', withGossip(target, { events: { request: event, answer: event } }));
+  const app = await node.run('bot', withGossip(target, { events: { request: event, answer: event } }));
   if (offer !== undefined) await node.pals.redeem(offer.invite);
   return {
     offer: { invite: await node.pals.invite(), id: node.id },
     send: (/** @type {string} */ text) => bot.send({ to: other, text }),
+    publish: (/** @type {string} */ text) => app.publish(sent, { to: other, text }),
     close: () => node.close(),
   };
 }
@@ -61,12 +63,13 @@ const SYSTEMS = {
     ]);
     const link = await connect({ servers: broker });
     const [own, other] = offer === undefined ? ['requests', 'answers'] : ['answers', 'requests'];
-    const [manager, client] = [await jetstreamManager(link), jetstream(link)];
+    const [manager, client] = [await jetstreamManager(link), jetstream(link, { timeout: 60_000 })];
     await manager.streams.add({ name: own, subjects: [own], storage: 'file' });
     await manager.consumers.add(own, { durable_name: own, ack_policy: 'explicit' });
     const consumer = await client.consumers.get(own, own);
-    await consumer.consume({ callback: (message) => (got(message.string()), message.ack()) });
-    return { offer: own, send: (text) => client.publish(other, text) };
+    await consumer.consume({ max_messages: 1_000, callback: (message) => (got(message.string()), message.ack()) });
+    const publish = (/** @type {string} */ text) => client.publish(other, text);
+    return { offer: own, send: publish, publish };
   },
 
   async 'socket.io'({ got, offer }) {
@@ -104,11 +107,20 @@ export class RequestEnd {
   /** @type {(text: string) => void} */
   #answered = () => undefined;
   #count = 0;
+  /** The lines that have come since the last {@link read}. */
+  #unread = 0;
 
-  /** @param {{ system: string, broker: string, offer?: unknown }} given @returns the offer for the asking end */
-  async start({ system, broker, offer }) {
+  /**
+   * @param {{ system: string, answers: boolean, broker: string, offer?: unknown }} given
+   * @returns the offer for the asking end
+   */
+  async start({ system, answers, broker, offer }) {
     /** @type {Setup['got']} */
-    const got = offer === undefined ? (text) => void this.#end?.send(text) : (text) => this.#answered(text);
+    const got = (text) => {
+      if (answers && offer === undefined) return void this.#end?.send(text);
+      this.#unread += 1;
+      this.#answered(text);
+    };
     this.#end = await SYSTEMS[system]?.({ got, offer, broker });
     return this.#end?.offer;
   }
@@ -123,6 +135,22 @@ export class RequestEnd {
       if (answer !== text) throw new Error(`Request ${this.#count} got the answer to another.`);
     }
     return times.sort();
+  }
+
+  /** Keeps `window` calls open. @param {{ window: number, forMs: number }} load @returns the number of lines */
+  async publish({ window, forMs }) {
+    const [before, endMs] = [this.#count, nowMs() + forMs];
+    const loop = async () => {
+      while (nowMs() < endMs) await this.#end?.publish?.(String((this.#count += 1)).padEnd(TEXT_BYTES));
+    };
+    await Promise.all(Array.from({ length: window }, loop));
+    return this.#count - before;
+  }
+
+  /** Waits for so many lines. @param {number} count */
+  async read(count) {
+    while (this.#unread < count) await new Promise((resolve) => (this.#answered = resolve));
+    this.#unread -= count;
   }
 
   cpuMicros() {

@@ -180,6 +180,8 @@ export interface Options {
   readonly systems: readonly string[] | undefined;
   /** The directory of another build of hearsay, which is measured as the system `baseline`. */
   readonly baseline: string | undefined;
+  /** `process` or `power`, for all systems that have the choice. */
+  readonly durability: string | undefined;
   readonly tolerateLoad: boolean;
   /** The directory for CPU profiles. */
   readonly profile: string | undefined;

@@ -15,6 +15,7 @@ import { scenario as lone } from './lone.js';
 import { scenario as longLog } from './long-log.js';
 import { scenario as lowRate } from './low-rate.js';
 import { scenario as newcomer } from './newcomer.js';
+import { scenario as publish } from './publish.js';
 import { scenario as request } from './request.js';
 import { scenario as restore } from './restore.js';
 import { scenario as soak } from './soak.js';
@@ -32,6 +33,7 @@ export const scenarios = new Map(
     throughput,
     latency,
     request,
+    publish,
     lowRate,
     idle,
     join,

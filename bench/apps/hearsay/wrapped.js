@@ -1,5 +1,6 @@
 /** A list of lines under `withGossip`, among friends who all know each other, or in a group. */
 import * as z from 'zod';
+import { durabilityOption } from '../../lib/durability.js';
 
 /** @import { HearsayNode } from 'hearsay' */
 /** @import { Chat } from '../../lib/types.d.mts' */
@@ -18,7 +19,7 @@ export const stores = 'every member';
  */
 export function friendsOf({ createNode }, run) {
   return async ({ dir, onMessage }) => {
-    const node = await createNode({ dir, listen: 'ws://127.0.0.1:0', direct: false });
+    const node = await createNode({ dir, listen: 'ws://127.0.0.1:0', direct: false, ...durabilityOption() });
     return {
       send: await run(node, onMessage),
       invite: async () => ({ link: await node.pals.invite() }),

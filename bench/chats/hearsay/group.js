@@ -1,4 +1,5 @@
 /** hearsay's groups with their defaults, except that WebRTC is off: all links are on loopback. */
+import { durabilityOption } from '../../lib/durability.js';
 import { groupNames, sendLines } from '../../lib/lines.js';
 
 /** @import { Chat } from '../../lib/types.d.mts' */
@@ -10,7 +11,7 @@ import { groupNames, sendLines } from '../../lib/lines.js';
 export function groupsOf({ createNode }) {
   return {
     async member({ dir, onMessage }, invite) {
-      const node = await createNode({ dir, listen: 'ws://127.0.0.1:0', direct: false });
+      const node = await createNode({ dir, listen: 'ws://127.0.0.1:0', direct: false, ...durabilityOption() });
       const group = invite?.link === undefined ? await node.group('chat') : await node.accept(invite.link);
       group.messages$.subscribe(({ data }) => onMessage(String(data)));
       return {

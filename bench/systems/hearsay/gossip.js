@@ -4,6 +4,7 @@
  */
 import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
+import { durabilityOption } from '../../lib/durability.js';
 
 /** @import { Agent } from 'hearsay' */
 /** @import { BenchNode, StartOptions } from '../../lib/types.d.mts' */
@@ -41,6 +42,7 @@ async function start(
     ...(store === 'memory' ? { store: new MemoryLevel(), identity: createIdentity() } : { dir }),
     listen: 'ws://127.0.0.1:0',
     limits: limitsFor(maxBytes),
+    ...durabilityOption(),
   });
   const gossip = withGossip(agent, { hops: 15, hear: 'mutuals', tell: 'mutuals', marks });
   const app = await node.run('bench', gossip);
