@@ -32,7 +32,11 @@ async function startNats() {
   throw new Error('nats-server has ended before it listened. `sync_interval` needs version 2.10.');
 }
 
-/** @param {string} system @param {boolean} answers whether each text gets an answer @param {string | undefined} profile */
+/**
+ * @param {string} system
+ * @param {boolean} answers whether each text gets an answer
+ * @param {string | undefined} profile
+ */
 export async function startPair(system, answers, profile) {
   const nats = system === 'jetstream' ? await startNats() : undefined;
   /** @returns {Child<RequestEnd>} */

@@ -16,7 +16,13 @@ const TEXT_BYTES = 100;
  * @property {any} offer what the answering end has given for the asking one. The answering end has none
  * @property {string} broker the address of the NATS server
  */
-/** @typedef {{ offer?: unknown, send(text: string): unknown, publish?(text: string): Promise<unknown>, close?(): Promise<unknown> }} End */
+/**
+ * @typedef {object} End
+ * @property {unknown} [offer]
+ * @property {(text: string) => unknown} send
+ * @property {(text: string) => Promise<unknown>} [publish] resolves once the text is stored
+ * @property {() => Promise<unknown>} [close]
+ */
 
 /** @param {import('node:net').AddressInfo | string | null} address */
 const portOf = (address) => /** @type {import('node:net').AddressInfo} */ (address).port;

@@ -1,10 +1,11 @@
 /** A page's writes wait for the disk, and its status says whether the browser may evict them. */
 import { expect, test } from '@jest/globals';
+import type * as Rx from 'rxjs';
 import { inChromium, openPage, start, type ChatPage } from './chat-page.ts';
 
 // In the page.
 declare const { app }: ChatPage;
-declare const rxjs: typeof import('rxjs');
+declare const rxjs: typeof Rx;
 declare const IDBDatabase: { readonly prototype: { transaction(...given: unknown[]): Record<string, unknown> } };
 declare const navigator: { readonly storage: object };
 declare const seen: unknown[];
