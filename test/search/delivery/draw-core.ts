@@ -15,6 +15,7 @@ import {
   SECOND_THOUGHTS,
   TRAITS,
 } from './tables/core.ts';
+import { withPowerCuts } from './tables/power.ts';
 import { KINDS } from './tables/steps.ts';
 
 const CASTS: readonly (readonly Person[])[] = [
@@ -28,7 +29,9 @@ const CASTS: readonly (readonly Person[])[] = [
 /** Changes of trust meet the most other rows. */
 const FAULTS = [...Object.keys(CORE_STEPS), 'label', 'block', 'block', 'part'] as (keyof typeof CORE_STEPS)[];
 
-export function drawCore(seed: number): History {
+export const drawCore = (seed: number): History => withPowerCuts(drawCoreSteps(seed));
+
+export function drawCoreSteps(seed: number): History {
   const random = seededRandom(`core ${seed}`);
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
   const several = <T>(length: number, all: readonly T[]): T[] => Array.from({ length }, () => pick(all));

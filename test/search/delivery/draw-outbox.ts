@@ -1,8 +1,9 @@
 /** The generator of `--outbox`: a history of the core among friends with outboxes, and some scenes at that seam. */
 import { seededRandom } from '../../../src/base/random.ts';
-import { drawCore } from './draw-core.ts';
+import { drawCoreSteps } from './draw-core.ts';
 import type { History, Step } from './history.ts';
 import { OUTBOX_SCENES, OUTBOX_SETTINGS } from './tables/outbox.ts';
+import { withPowerCuts } from './tables/power.ts';
 
 /** Strangers have no outboxes, and the whole search draws `pass` with its mailboxes. */
 const LEFT_OUT = /^(noOutbox|open|pass)/;
@@ -16,7 +17,7 @@ const isBare = (seed: number): boolean => seed % 4 === 0;
 export function drawOutbox(seed: number): History {
   const random = seededRandom(`outbox ${seed}`);
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
-  const core = drawCore(seed);
+  const core = drawCoreSteps(seed);
   const kept = Object.entries(core.settings)
     .filter(([name]) => !LEFT_OUT.test(name))
     .filter(([name]) => !isBare(seed) || HARMLESS.test(name) || random.below(100) < 15);
@@ -37,5 +38,5 @@ export function drawOutbox(seed: number): History {
     Object.assign(settings, scene.settings);
     blocks.splice(random.below(blocks.length + 1), 0, scene.steps);
   }
-  return { seed, settings, steps: blocks.flat() };
+  return withPowerCuts({ seed, settings, steps: blocks.flat() });
 }

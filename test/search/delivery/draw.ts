@@ -7,6 +7,7 @@ import type { Choice, History, Outline, Person, Step } from './history.ts';
 import { BOUNDS, RARE_BOUNDS, type Bound } from './tables/bounds.ts';
 import { canMeet, UNUSUAL } from './tables/features.ts';
 import { MANNERS } from './tables/manners.ts';
+import { withPowerCuts } from './tables/power.ts';
 import { LAST_SETTINGS, SETTINGS } from './tables/settings.ts';
 import { KINDS, STEPS, type StepName } from './tables/steps.ts';
 
@@ -78,7 +79,8 @@ export function draw(seed: number, leftOut: readonly string[] = []): History {
   for (const outlines of [...faults.map((name) => [{ do: name }]), ...loads])
     steps.splice(random.below(steps.length + 1), 0, ...outlines.map(stepOf));
   const rows = { ...LAST_SETTINGS, ...(crowd ? BOUNDS : smallPercent > 0 && RARE_BOUNDS) };
-  return withRows({ seed, settings, steps }, rows, fits);
+  const history = withRows({ seed, settings, steps }, rows, fits);
+  return fits('powerCuts') ? withPowerCuts(history) : history;
 }
 
 const isCrowded = (seed: number): boolean => seed % CROWDED.every === 0 && !isPlain(seed);

@@ -2,6 +2,7 @@
 import type { Bounds } from './tables/bounds.ts';
 import type { CoreManners, CoreSettings } from './tables/core.ts';
 import type { Manners } from './tables/manners.ts';
+import type { PowerManners, PowerSettings } from './tables/power.ts';
 import type { Settings } from './tables/settings.ts';
 import type { Args, CoreStepName, StepName } from './tables/steps.ts';
 
@@ -15,7 +16,7 @@ export const itemLifeOf = ({ itemHours }: Settings): number => (itemHours ? item
 
 export type Person = 'Ann' | 'Bob' | 'Cat' | 'Dan';
 
-export interface Step extends Args, Manners, CoreManners {
+export interface Step extends Args, Manners, CoreManners, PowerManners {
   readonly do: StepName | CoreStepName;
   readonly by: Person;
 }
@@ -26,7 +27,7 @@ export type Outline = Pick<Step, 'do'> & Partial<Step>;
 export interface History {
   /** Decides the identities and all random choices of the nodes. */
   readonly seed: number;
-  readonly settings: Settings & Bounds & CoreSettings;
+  readonly settings: Settings & Bounds & CoreSettings & PowerSettings;
   readonly steps: readonly Step[];
 }
 

@@ -63,6 +63,7 @@ export class Summary {
       ...(this.#isCore ? [] : [`Pairs of features that met: ${possible.length - unmet.length} of ${possible.length}`]),
       ...(unmet.length > 0 && unmet.length <= MAX_NAMED_PAIRS ? [`Never met: ${unmet.join(', ')}`] : []),
       `Seeds with a line for some friends alone: ${this.count('addressedLine')}`,
+      `Seeds in which a power cut has undone a write: ${this.count('lostWrites')}`,
       `Duties: ${this.#duties}, ${counted(['kept', 'broken'])}`,
       `Excused, and somebody was told: ${counted(excuses(true, this.#isCore))}`,
       `Excused, and nobody was told: ${counted(excuses(false, this.#isCore))}`,

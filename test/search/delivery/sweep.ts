@@ -1,7 +1,7 @@
 /**
  * Fails every read and write of a few short stories, as SQLite's tests of I/O errors and crashes do. Each read of each
- * node gives one history, and each write three, which the search's model judges. Nothing is drawn, so no moment is
- * missed.
+ * node gives one history, and each write three, and a power cut if unsynced records precede it. The search's model
+ * judges them. Nothing is drawn, so no moment is missed.
  */
 import type { History, Person, Step } from './history.ts';
 import { PEOPLE } from './tables/core.ts';
@@ -238,7 +238,7 @@ export const OUTBOX_STORIES: Readonly<Record<string, History>> = {
 };
 
 /** @param counts those of the story without a fault */
-export function faultsOf(history: History, { reads, writes }: DiskCounts): readonly History[] {
+export function faultsOf(history: History, { reads, writes, afterDeferred = [] }: DiskCounts): readonly History[] {
   const each = (counts: DiskCounts['reads']) =>
     [...PEOPLE, 'Relay' as const].flatMap((faultAt) =>
       Array.from({ length: counts[faultAt] ?? 0 }, (_, at) => [faultAt, at + 1] as const),
@@ -246,5 +246,6 @@ export function faultsOf(history: History, { reads, writes }: DiskCounts): reado
   return [
     ...each(reads).map(([faultAt, faultRead]) => ({ faultAt, faultRead })),
     ...each(writes).flatMap(([faultAt, faultWrite]) => FAULTS.map((fault) => ({ fault, faultAt, faultWrite }))),
+    ...afterDeferred.map(([faultAt, faultWrite]) => ({ fault: 'losesPower' as const, faultAt, faultWrite })),
   ].map((fault) => ({ ...history, settings: { ...history.settings, ...fault } }));
 }

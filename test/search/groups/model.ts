@@ -364,6 +364,8 @@ export class Model {
       this.log(`${device.label}: ${event.type} ${event.error.code}`);
     }
     if (event.type.startsWith('link-')) this.log(`${device.label}: ${event.type} ${peer?.label}`);
+    if (event.type === 'damaged' && event.error.code !== 'HEARSAY_STORE_FAILED')
+      this.broke('no-false-alarm', `${device.label} says damaged: ${event.error.message}`);
     if (event.type === 'stopped' && !device.disk.isFull)
       this.broke('no-crash', `the agent ${event.agent} of ${device.label} stopped: ${event.error.message}`);
   }

@@ -5,6 +5,7 @@ import type { FileSource, FileStore } from '../../../src/extensions/groups/files
 import { chunksIn, HashList } from '../../../src/extensions/groups/files/file-chunker.ts';
 import type { Disk, FileOnDisk } from './disk.ts';
 import { machine } from './machine.ts';
+import type { Change, Durability } from './page-cache.ts';
 
 export {
   aboutPath,
@@ -51,7 +52,7 @@ class Folder implements FileStore {
       chunks.set(chunks.size, Buffer.concat(pieces));
     }
     const { file, hashes } = await list.end();
-    await this.#change(file, { by: US, atMs: machine.time.nowMs, isWhole: true, hashes, chunks });
+    await this.#change(file, { by: US, atMs: machine.time.nowMs, isWhole: true, hashes, chunks }, 'synced');
     return file;
   }
 
@@ -76,7 +77,7 @@ class Folder implements FileStore {
   }
 
   async finish(file: string): Promise<void> {
-    return this.#change(file, { ...this.#get(file), isWhole: true });
+    return this.#change(file, { ...this.#get(file), isWhole: true }, 'synced');
   }
 
   async blob(file: string, type: string): Promise<Blob> {
@@ -89,8 +90,9 @@ class Folder implements FileStore {
   }
 
   remove(file?: string): Promise<void> {
-    const change = (): void => void (file === undefined ? this.files.clear() : this.files.delete(file));
-    return this.#disk.write(this.#process, change, false);
+    const deletions = (): Change[] =>
+      (file === undefined ? [...this.files.keys()] : [file]).map((one) => [this.files, one, undefined]);
+    return this.#disk.write(this.#process, () => this.#disk.cache.write(deletions(), 'lazy'), false);
   }
 
   close(): Promise<void> {
@@ -104,7 +106,9 @@ class Folder implements FileStore {
   }
 
   /** An entry is replaced and never changed, since copies of the disk share it. */
-  #change(file: string, change: Partial<FileOnDisk>): Promise<void> {
-    return this.#disk.write(this.#process, () => void this.files.set(file, { ...this.files.get(file)!, ...change }));
+  #change(file: string, change: Partial<FileOnDisk>, durability: Durability = 'lazy'): Promise<void> {
+    return this.#disk.write(this.#process, () =>
+      this.#disk.cache.write([[this.files, file, { ...this.files.get(file)!, ...change }]], durability),
+    );
   }
 }

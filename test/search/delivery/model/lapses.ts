@@ -1,5 +1,5 @@
 /** The excuses for what must not happen, such as a repeat. Like those for duties, each quotes the manual. */
-import { DAY, ITEM_LIFE_MS } from '../history.ts';
+import { DAY, ITEM_LIFE_MS, SECOND } from '../history.ts';
 import { isAgent, setupOf } from '../tables/core.ts';
 import { MIN_APART_BYTES } from './circumstances.ts';
 import { offers, wasDurable } from './core-reach.ts';
@@ -31,6 +31,8 @@ interface LapseExcuse extends Classified {
 }
 
 const BODY_LIFE_MS = 30 * DAY;
+/** The write-behind syncs the journal after five seconds, and a slow disk adds its writes. */
+const UNSYNCED_MS = 7 * SECOND;
 const MAILBOX_STEMS = 48;
 const SEEN_RETENTION_MS = 14 * DAY;
 
@@ -103,6 +105,16 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       (settings.noOutbox ?? settings.outboxLater) === true &&
       message !== undefined &&
       port.nowMs() - message.atMs > SEEN_RETENTION_MS,
+  },
+  'rerun-after-cut': {
+    class: 'inherent',
+    isCore: true,
+    manual: 'A handler that saved and sent nothing can run again for the messages of the last few seconds.',
+    promises: ['once'],
+    applies(_, { phone, message }) {
+      const ranMs = (message && phone.handledQuietlyAtMs.get(message)) ?? Infinity;
+      return phone.powerCuts.some(({ atMs }) => atMs >= ranMs && atMs <= ranMs + UNSYNCED_MS);
+    },
   },
   'own-after-embargo': {
     class: 'inherent',

@@ -5,7 +5,7 @@ import { Phone, type List } from './phone.ts';
 
 export type PromiseName =
   | ('arrives' | 'closing' | 'no-needless-loss' | 'audience' | 'once' | 'no-echo' | 'order' | 'refused-stays')
-  | 'same-data'
+  | ('same-data' | 'synced')
   | ('no-stale' | 'stays-withdrawn' | 'can-withdraw' | 'choice-holds')
   | ('accounted' | 'adds-up' | 'closes' | 'says-why' | 'explains' | 'prints' | 'streams' | 'confirmed')
   | ('links' | 'rests' | 'call-works' | 'no-crash');

@@ -139,6 +139,10 @@ export class Phone {
   /** The lines that its schema has refused, each with the start of that run. */
   readonly refused = new Map<Message, number>();
   readonly crashes: Crash[] = [];
+  /** Those that have undone a write. */
+  readonly powerCuts: Pick<Crash, 'tick' | 'atMs'>[] = [];
+  /** When a handler that saves nothing last ran for each line, while nobody read `received$`. */
+  readonly handledQuietlyAtMs = new Map<Message, number>();
   /** The times in which its app ran with a connection, a working disk and one policy. */
   readonly #calms: { readonly fromMs: number; toMs: number }[] = [];
   readonly #policies: { readonly tick: number; readonly policy: Policy }[] = [];

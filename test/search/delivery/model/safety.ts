@@ -43,6 +43,19 @@ export function checkDelivery(
   reader.handled.set(message, src);
 }
 
+/** A power cut has taken a message from a disk. Nobody may have had it from there, and its sender still owes it. */
+export function checkForgotten(ledger: Ledger, phone: Phone, message: Message): void {
+  const { by, holders, tick } = message;
+  ledger.port.log(phone.name, 'forgets', message.name);
+  const hasItFrom = (other: Phone): boolean =>
+    by === phone ? holders.has(other) : other.handled.get(message) === phone;
+  const reader = ledger.phones.find((other) => other !== phone && hasItFrom(other));
+  // Without a log, a message leaves unwritten, and can reach the disk in a later run.
+  if (reader !== undefined && wasDurable(phone, tick))
+    ledger.broke('synced', `${phone.name} forgets ${message.name}, which it has sent to ${reader.name}`);
+  if (by !== phone) holders.delete(phone);
+}
+
 /** In the core, an unblock skips all that the friend has left at a working relay during the block. */
 function isSkipped({ settings, choices, relayChangedAt }: Ledger, reader: Phone, line: Message, src: Phone): boolean {
   const last = choices.findLast(({ by, whom, list }) => by === reader && whom === src.person && list === 'blocked');

@@ -300,7 +300,7 @@ export type CoreSettings = Drawn<
   /** The nodes turn `outbox` on only after the last step. */
   readonly outboxLater?: true;
   /** The sweep's fault, at the person `faultAt`. `faultWrite` counts that node's writes since the first step. */
-  readonly fault?: 'fails' | 'killedBefore' | 'killedAfter';
+  readonly fault?: 'fails' | 'killedBefore' | 'killedAfter' | 'losesPower';
   readonly faultAt?: Person | 'Relay';
   readonly faultWrite?: number;
   /** This read fails. It needs no `fault`. */

@@ -11,6 +11,7 @@ const ROWS: Readonly<Record<string, object & Feature>> = {
   ...BOUNDS,
   ...STEPS,
   ...MANNERS,
+  powerCuts: {},
 };
 
 export const FEATURES = Object.keys(ROWS);

@@ -1,5 +1,6 @@
 /** A user's device. It tells the ledger all that its user can see, through the public API. */
 import { isDeepStrictEqual } from 'node:util';
+import type { HearsayError } from '../../../../src/base/errors.ts';
 import type { Backup } from '../../../../src/extensions/devices/backup/backup.ts';
 import type { NodeOptions } from '../../../../src/node/options.ts';
 import { PROBLEMS, type ProblemsOption } from '../../../../src/node/problems/problems-option.ts';
@@ -10,7 +11,7 @@ import { machine } from '../../machine/machine.ts';
 import type { Person } from '../history.ts';
 import type { Choice, Message } from '../model/ledger.ts';
 import type { List as PolicyList, Phone, Report } from '../model/phone.ts';
-import { checkDelivery, checkReport, checkScreen } from '../model/safety.ts';
+import { checkDelivery, checkForgotten, checkReport, checkScreen } from '../model/safety.ts';
 import { checkCounted } from '../model/stranded.ts';
 import { setupOf, type Setup } from '../tables/core.ts';
 import {
@@ -78,6 +79,8 @@ export class Device extends Computer {
   readonly #emitted: { posts?: unknown; replies?: unknown } = {};
   /** The last `count` of `dropped` for each reason, which is a total since the start. */
   readonly #dropped = new Map<string | undefined, number>();
+  /** How often each message was written to the disk, less the writes that a power cut has undone. */
+  readonly #writes = new Map<number, number>();
   #app: App | undefined;
   /** Only a device of the core has one. */
   readonly #setup: Setup | undefined;
@@ -164,6 +167,7 @@ export class Device extends Computer {
         if (settings.core && this.phone.policy.blocked.length > 0) this.glance();
         const message = ledger.message(number);
         ledger.holds(this.phone, message);
+        this.#writes.set(number, (this.#writes.get(number) ?? 0) + 1);
         if (message.by === this.phone && this.#setup?.form !== 'offering') message.isWritten = true;
       }
     };
@@ -251,6 +255,21 @@ export class Device extends Computer {
     this.changing.clear();
     this.noteCalm();
     super.kill();
+  }
+
+  /** `poison` counts the deaths of a process, and not those of a machine. */
+  protected override get mayLosePower(): boolean {
+    return super.mayLosePower && this.diesAt === undefined;
+  }
+
+  protected override lost(values: readonly Uint8Array[]): void {
+    const { ledger } = this.world;
+    if (values.length > 0) this.phone.powerCuts.push({ tick: ledger.tick(), atMs: machine.time.nowMs });
+    for (const number of values.flatMap((value) => [...numbersIn(value)])) {
+      const left = (this.#writes.get(number) ?? 0) - 1;
+      this.#writes.set(number, left);
+      if (left === 0) checkForgotten(ledger, this.phone, ledger.message(number));
+    }
   }
 
   crashAtWrite(): void {
@@ -411,6 +430,8 @@ export class Device extends Computer {
     const { name } = report;
     const { ledger } = this.world;
     if (name === 'stopped' || (name === 'failed' && !this.#isExpected(event.error)))
+      ledger.broke('no-crash', `${this.name} is told ${name}: ${event.error}`);
+    if (name === 'damaged' && (event.error as HearsayError).code !== 'HEARSAY_STORE_FAILED')
       ledger.broke('no-crash', `${this.name} is told ${name}: ${event.error}`);
     checkReport(ledger, this.phone, report);
     if (this.core) checkCoreReport(this, this.core, report);

@@ -2,19 +2,30 @@
 import type { Person } from '../history.ts';
 import type { World } from './world.ts';
 
-export type DiskCounts = Readonly<Record<'reads' | 'writes', Partial<Record<Person | 'Relay', number>>>>;
+type Place = Person | 'Relay';
+
+export interface DiskCounts extends Readonly<Record<'reads' | 'writes', Partial<Record<Place, number>>>> {
+  /** The writes before which the journal had unsynced records. */
+  readonly afterDeferred?: (readonly [Place, write: number])[];
+}
 
 /** @returns the function that ends the count, and gives it */
 export function countDiskCalls({ devices, relays, settings, used }: World): () => DiskCounts {
   const { fault, faultAt, faultRead, faultWrite } = settings;
-  const counts: DiskCounts = { reads: {}, writes: {} };
+  const counts: Required<DiskCounts> = { reads: {}, writes: {}, afterDeferred: [] };
   const computers = [
-    ...devices.map((one) => [one.phone.person, one.disk, () => one.crashAtWrite()] as const),
-    ...relays.slice(0, 1).map((one) => ['Relay', one.disk, () => one.crashAtWrite()] as const),
+    ...devices.map((one) => [one.phone.person, one] as const),
+    ...relays.slice(0, 1).map((one) => ['Relay', one] as const),
   ];
-  for (const [person, disk, kill] of computers) {
-    const counting = (kind: keyof DiskCounts, faulty: number | undefined, strike: () => void) => (): void => {
+  for (const [person, computer] of computers) {
+    const { disk } = computer;
+    const kill = (): void => {
+      computer.crashAtWrite();
+      if (fault === 'losesPower') computer.losePower(true);
+    };
+    const counting = (kind: 'reads' | 'writes', faulty: number | undefined, strike: () => void) => (): void => {
       counts[kind][person] = (counts[kind][person] ?? 0) + 1;
+      if (kind === 'writes' && disk.cache.hasDeferred) counts.afterDeferred.push([person, counts[kind][person]]);
       if (person !== faultAt || counts[kind][person] !== faulty) return;
       used.add('faultStruck');
       strike();
@@ -26,7 +37,7 @@ export function countDiskCalls({ devices, relays, settings, used }: World): () =
     });
   }
   return () => {
-    for (const [, disk] of computers) disk.beforeRead = disk.beforeWrite = () => undefined;
+    for (const [, { disk }] of computers) disk.beforeRead = disk.beforeWrite = () => undefined;
     return counts;
   };
 }

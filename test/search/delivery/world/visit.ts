@@ -59,6 +59,7 @@ async function visit(device: Device, step: Step): Promise<void> {
 async function leave(device: Device, step: Step): Promise<void> {
   const { world } = device;
   const uses = mannersOf(world, step);
+  if (uses('blackoutMs')) await blackOut(device, step);
   if (device.isOpen && uses('closesTab')) await awaitClosing(device, step);
   else await machine.time.pass(uses('briefMs') ? (step.briefMs ?? 0) : STAY_MS);
   noteStatus(device);
@@ -67,6 +68,21 @@ async function leave(device: Device, step: Step): Promise<void> {
   if (device.uplink.leftBytes < 0) uses('cutAfterBytes');
   if (uses('killed') || step.closesTab) device.kill();
   else if (!uses('stays') && !(world.settings.longOpen && step.by === 'Bob')) await device.stop();
+}
+
+/** A relay's supervisor starts it again at once. */
+async function blackOut(device: Device, { blackoutMs = 0, blackoutAt }: Step): Promise<void> {
+  const { world } = device;
+  await machine.time.pass(blackoutMs);
+  const devices = world.devices.filter(
+    (one) => one !== device && one.phone.person === (blackoutAt ?? one.phone.person),
+  );
+  const relays = (blackoutAt ?? 'Relay') === 'Relay' ? world.relays.filter(({ isOn }) => isOn) : [];
+  for (const computer of [...devices, ...relays]) {
+    computer.kill();
+    computer.losePower();
+  }
+  for (const relay of relays) await relay.start();
 }
 
 function injectFaults(device: Device, step: Step): void {
