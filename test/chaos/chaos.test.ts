@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
+import { freePort } from '../../bench/lib/free-port.js';
 import { runDisk } from './runs/disk.ts';
 import { runLinks, type LinksOptions } from './runs/links.ts';
 import { faultsOf, hear, type NodeState } from './runs/numbers.ts';
@@ -18,6 +19,15 @@ test(`four pals lose nothing and repeat nothing in 12 kills, in apps and in a gr
   const fixture = spawnFixture('chaos/fixtures/kills', ['12', SEED]);
   expect(await fixture.next()).toMatchObject({ ok: true, count: 12, faults: [] });
 });
+
+(process.platform === 'linux' ? test : test.skip)(
+  `nothing is lost or repeated in 4 power cuts among four pals, and in 3 at a relay (SEED=${SEED})`,
+  async () => {
+    const fixture = spawnFixture('chaos/fixtures/power', ['4', '3', SEED, String(await freePort())]);
+    expect(await fixture.next()).toMatchObject({ ok: true, count: 4, faults: [] });
+    expect(await fixture.next()).toMatchObject({ ok: true, count: 3, faults: [] });
+  },
+);
 
 test('a node whose port was taken while it was dead comes back at another one', async () => {
   const taken = createServer().listen(0, '127.0.0.1');
@@ -33,10 +43,10 @@ test('a node whose port was taken while it was dead comes back at another one', 
 });
 
 const runs: readonly (readonly [name: string, options: Omit<LinksOptions, 'count' | 'seed' | 'makeLevel'>])[] = [
-  ['faults of their links', {}],
-  ['faults of links that a friend carries', { carried: true }],
-  ['faults of their links and power cuts', { durability: 'power' }],
-  ['power cuts', { durability: 'power', faults: ['power'] }],
+  ['faults of their links', { durability: 'process' }],
+  ['faults of links that a friend carries', { carried: true, durability: 'process' }],
+  ['faults of their links and power cuts', {}],
+  ['power cuts', { faults: ['power'] }],
 ];
 test.each(runs)(`four pals lose nothing and repeat nothing in 30 %s (SEED=${SEED})`, async (_name, options) => {
   expect(await runLinks({ count: 30, seed: SEED, makeLevel: () => new MemoryLevel(), ...options })).toMatchObject({

@@ -63,6 +63,7 @@ const STARTED_OFTEN = [
   './test/chaos/runs/editor.js',
   './test/chaos/runs/friend.js',
   './test/chaos/runs/proxy-node.js',
+  './test/chaos/runs/visitor.js',
   './test/node/fixtures/gossiper.js',
 ];
 

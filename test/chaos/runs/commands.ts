@@ -1,5 +1,6 @@
 /** The commands that a run sends to its node processes, as lines of JSON. The run's side is node-process.ts. */
 import { createInterface } from 'node:readline';
+import type { HearsayNode } from '../../../src/node/hearsay-node.ts';
 
 export interface Command<Verb extends string> {
   readonly id: number;
@@ -15,6 +16,15 @@ export type Output =
 
 export function say(output: Output): void {
   process.stdout.write(`${JSON.stringify(output)}\n`);
+}
+
+/** Neither a kill nor a power cut may count as damage. The run fails with this process. */
+export function endAtDamage(node: HearsayNode): void {
+  node.events$.subscribe((event) => {
+    if (event.type !== 'damaged') return;
+    process.stderr.write(`It reports damage: ${event.error.message}`);
+    process.exit(1);
+  });
 }
 
 /** Answers commands, which may run at the same time. The process ends with its parent. */

@@ -1,7 +1,7 @@
 /**
  * Runs circles of four pals as processes, and kills and restarts one of them at a time while all publish, in two apps
  * and in a group. In the end, every committed number must have reached the whole group, and must have changed each
- * state once.
+ * state once. With `cutsPower`, each kill is a power cut.
  */
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,6 +11,7 @@ import type { Verb } from './child.ts';
 import { NodeProcess } from './node-process.ts';
 import type { NodeState } from './numbers.ts';
 import { after, settled, verdictOf, type Groups, type RunOptions, type Verdict } from './verdict.ts';
+import { VolatileDisk } from './volatile-disk.ts';
 
 const NODES = 4;
 /**
@@ -26,13 +27,19 @@ const MAX_LIFE_MS = 200;
  */
 const NUMBERS_PER_START = 8;
 
-export async function runKills(options: Omit<RunOptions, 'durability'>): Promise<Verdict> {
-  const { count, seed, progress } = options;
+export interface KillOptions extends RunOptions {
+  readonly cutsPower?: boolean;
+  /** How many run at once. */
+  readonly circles?: number;
+}
+
+export async function runKills(options: KillOptions): Promise<Verdict> {
+  const { count, seed, progress, circles = GROUPS } = options;
   const beganMs = Date.now();
   const dir = await mkdtemp(join(tmpdir(), 'hearsay-chaos-'));
   const groups = Array.from(
-    { length: Math.min(GROUPS, count) },
-    (_, index) => new Group(join(dir, String(index)), seededRandom(`${seed}/${index}`)),
+    { length: Math.min(circles, count) },
+    (_, index) => new Group(join(dir, String(index)), seededRandom(`${seed}/${index}`), options),
   );
   let done = 0;
   const killed = (): void => progress?.((done += 1));
@@ -55,16 +62,20 @@ export async function runKills(options: Omit<RunOptions, 'durability'>): Promise
 class Group {
   readonly #dir: string;
   readonly #random: Random;
+  readonly #durability: RunOptions['durability'];
+  readonly #disks: readonly VolatileDisk[];
   readonly #nodes: NodeProcess<Verb>[] = [];
   readonly #addresses: string[] = [];
 
-  constructor(dir: string, random: Random) {
+  constructor(dir: string, random: Random, { durability, cutsPower }: KillOptions) {
     this.#dir = dir;
     this.#random = random;
+    this.#durability = durability;
+    this.#disks = Array.from({ length: cutsPower ? NODES : 0 }, (_, index) => new VolatileDisk(join(dir, `${index}`)));
   }
 
   async begin(): Promise<void> {
-    await mkdir(this.#dir);
+    await mkdir(this.#dir, { recursive: true });
     await Promise.all(Array.from({ length: NODES }, (_, index) => this.#start(index)));
     for (const [i, node] of this.#nodes.entries()) {
       for (const other of this.#nodes.slice(i + 1)) await other.ask('redeem', (await node.ask('invite')) as string);
@@ -80,6 +91,7 @@ class Group {
     await after(this.#random.below(MAX_LIFE_MS));
     const index = this.#random.below(NODES);
     await this.#nodes[index]?.kill();
+    this.#disks[index]?.losePower(this.#random.below(2) === 0 ? this.#random : undefined);
     await this.#start(index);
     await this.#publish();
   }
@@ -102,11 +114,9 @@ class Group {
   }
 
   async #start(index: number): Promise<void> {
-    const node = new NodeProcess<Verb>('child.js', [
-      join(this.#dir, String(index)),
-      String(index),
-      this.#addresses[index] ?? 'ws://127.0.0.1:0',
-    ]);
+    const listen = this.#addresses[index] ?? 'ws://127.0.0.1:0';
+    const args = [join(this.#dir, String(index)), String(index), listen, this.#durability ?? ''];
+    const node = new NodeProcess<Verb>('child.js', args, this.#disks[index]?.command);
     this.#nodes[index] = node;
     // It keeps its port, if it can, so that the others find it again.
     this.#addresses[index] = (await node.ready).replace(/#.*/, '');

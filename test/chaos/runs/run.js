@@ -1,6 +1,8 @@
 // Breaks nodes on purpose, and checks that they keep their promises. Prints the verdict as JSON, and exits with 0 if
 // all is well.
-//   npm run chaos -- kill|links [--count 1000] [--seed s] [--durability process|power]
+//   npm run chaos -- kill|links [--count 1000] [--seed s] [--durability power|process]
+//   npm run chaos -- power [--count 1000] [--seed s]: cuts the power to the real files of pals, and a tenth as often
+//   to those of a relay and its visitors. With `--durability process`, it must fail
 //   npm run chaos -- links --carried: no node can be dialled, a friend carries their links, and they move to direct
 //   connections
 //   npm run chaos -- proxy [--pass true|stem] [--count 200] [--speed 1]
@@ -18,6 +20,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
+import { freePort } from '../../../bench/lib/free-port.js';
 import makeRunFolder from '../../support/run-folder.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -25,7 +28,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 const FAULTS = {
   count: { type: 'string', default: '1000' },
   seed: { type: 'string', default: String(Date.now()) },
-  durability: { type: 'string', default: 'process' },
+  durability: { type: 'string', default: 'power' },
 };
 const counted = ({ count, seed, durability }) => ({
   count: Number(count),
@@ -105,10 +108,19 @@ const RUNS = {
   kill: {
     options: FAULTS,
     async run(values) {
-      // Killing a process does not lose unsynced writes. Databases in memory can lose power.
-      if (values.durability === 'power') return RUNS.links.run(values, ['power']);
       const { runKills } = await import(`${root}build/test/chaos/runs/kill.js`);
       return runKills(counted(values));
+    },
+  },
+  power: {
+    options: FAULTS,
+    async run(values) {
+      const { runKills } = await import(`${root}build/test/chaos/runs/kill.js`);
+      const { runRelayCuts } = await import(`${root}build/test/chaos/runs/relay-cuts.js`);
+      const options = counted(values);
+      const verdict = await runKills({ ...options, cutsPower: true });
+      const atRelay = await runRelayCuts({ ...options, count: Math.ceil(options.count / 10) }, await freePort());
+      return { ...verdict, ok: verdict.ok && atRelay.ok, atRelay };
     },
   },
   disk: {
@@ -152,14 +164,13 @@ const RUNS = {
   },
   links: {
     options: { ...FAULTS, carried: { type: 'boolean', default: false } },
-    async run(values, faults) {
+    async run(values) {
       const { runLinks } = await import(`${root}build/test/chaos/runs/links.js`);
       const { MemoryLevel } = await import('memory-level');
       return runLinks({
         ...counted(values),
         carried: values.carried === true,
         makeLevel: () => new MemoryLevel(),
-        ...(faults && { faults }),
       });
     },
   },

@@ -1,6 +1,6 @@
 /**
  * A database in memory that can lose power, and then keeps only what was synced.
- * As in LevelDB, a synced write also syncs everything before it.
+ * A synced write covers only itself: LevelDB may have begun a new log since the writes before it.
  */
 import type { AnyLevel, Operation } from '../../../src/store/database/abstract-level-operations.ts';
 
@@ -12,7 +12,6 @@ export class SyncedLevel {
   readonly level: AnyLevel;
   readonly #disk: AnyLevel;
   readonly #make: () => AnyLevel;
-  #unsynced: Operation[] = [];
   #lost = false;
 
   private constructor(make: () => AnyLevel, level: AnyLevel, disk: AnyLevel) {
@@ -23,10 +22,7 @@ export class SyncedLevel {
     const recording: Batch = async (operations, options) => {
       if (this.#lost) throw new Error('no power');
       await batch(operations, options);
-      this.#unsynced.push(...operations);
-      if (!(options as { sync?: boolean }).sync) return;
-      const synced = this.#unsynced.splice(0);
-      await (disk.batch as unknown as Batch).call(disk, synced, VIEW);
+      if ((options as { sync?: boolean }).sync) await (disk.batch as unknown as Batch).call(disk, operations, VIEW);
     };
     level.batch = recording as unknown as typeof level.batch;
   }

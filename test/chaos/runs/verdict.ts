@@ -1,4 +1,4 @@
-/** Options and verdicts of the runs `kill` and `links`. */
+/** Options and verdicts of the runs `kill`, `power` and `links`. */
 import { faultsOf, isSettled, type NodeState } from './numbers.ts';
 
 export interface RunOptions {
@@ -44,11 +44,7 @@ export async function settled(groupsNow: () => Promise<Groups>): Promise<Groups>
   }
 }
 
-export function verdictOf(
-  { count, seed, durability = 'process' }: RunOptions,
-  groups: Groups,
-  beganMs: number,
-): Verdict {
+export function verdictOf({ count, seed, durability = 'power' }: RunOptions, groups: Groups, beganMs: number): Verdict {
   const faults = groups.flatMap((states, group) =>
     faultsOf(states).map((fault) => (groups.length === 1 ? fault : `group ${group}, ${fault}`)),
   );
