@@ -70,6 +70,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'greeting MAX_INLINE_BYTES',
     'item-core MAX_SLEEP_MS',
     'item-notices MAX_QUEUED',
+    'journal-file MAX_DEFERRED_BYTES',
     'journal-interface MAX_SEGMENT_BYTES',
     'keeper-stores MAX_READ MAX_READ_BYTES',
     'disk-gate MAX_BACKOFF_MS',
