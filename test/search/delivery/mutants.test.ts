@@ -6,6 +6,7 @@ import type { History } from './history.ts';
 import type { PromiseName } from './model/ledger.ts';
 import { mutantChanges } from './mutants.ts';
 import { OUTBOX_FINDINGS, WRITE_FINDINGS } from './outbox-findings.ts';
+import { POWER_FINDINGS } from './power-findings.ts';
 import { QUEUE_FINDINGS, READ_FINDINGS } from './queue-findings.ts';
 import { openSearch, type SearchPool } from './search-pool.ts';
 import { faultsOf, OUTBOX_STORIES, STORIES } from './sweep.ts';
@@ -399,18 +400,15 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(Object.entries<Found>({ ...SHRUNK, ...CORE_FINDINGS, ...QUEUE_FINDINGS, ...OUTBOX_FINDINGS }))(
-  'the search notices the fault %s',
-  async (name, { promise, ...history }) => {
-    const found: unknown[] = [];
-    while (!found.includes(promise) && found.length < WORLDS)
-      found.push(
-        (await pool.run({ ...history, seed: history.seed + found.length, mutants: [name] })).violation?.promise,
-      );
-    expect(found).toContain(promise);
-    expect((await pool.run({ ...history, seed: history.seed + found.length - 1 })).violation).toBeUndefined();
-  },
-);
+test.each(
+  Object.entries<Found>({ ...SHRUNK, ...CORE_FINDINGS, ...QUEUE_FINDINGS, ...OUTBOX_FINDINGS, ...POWER_FINDINGS }),
+)('the search notices the fault %s', async (name, { promise, ...history }) => {
+  const found: unknown[] = [];
+  while (!found.includes(promise) && found.length < WORLDS)
+    found.push((await pool.run({ ...history, seed: history.seed + found.length, mutants: [name] })).violation?.promise);
+  expect(found).toContain(promise);
+  expect((await pool.run({ ...history, seed: history.seed + found.length - 1 })).violation).toBeUndefined();
+});
 
 test.each(Object.entries(READ_FINDINGS))('the sweep notices the fault %s', async (name, title) => {
   const story = STORIES[title]!;

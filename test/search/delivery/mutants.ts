@@ -3,6 +3,7 @@ import type { Change } from '../pool.ts';
 import { CORE_MUTANTS } from './core-mutants.ts';
 import { EDGE_MUTANTS } from './edge-mutants.ts';
 import { OUTBOX_MUTANTS } from './outbox-mutants.ts';
+import { POWER_MUTANTS } from './power-mutants.ts';
 import { QUEUE_MUTANTS } from './queue-mutants.ts';
 
 export interface Mutant {
@@ -249,8 +250,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       [
         'runtime/exchange/rumor-sender.ts',
-        'peerReach >= this.#peers.reachFor(to.id, slot)',
-        'peerReach >= rumors.widestReach(slot)',
+        'peerReach < this.#peers.reachFor(to.id, slot)',
+        'peerReach < rumors.widestReach(slot)',
       ],
       ['runtime/exchange/rumor-sender.ts', 'this.#reachFor(to, number, slot) === 0', 'false'],
       ['runtime/exchange/rumor-sender.ts', 'this.#peers.isReader(to.id, slot)', 'true'],
@@ -280,6 +281,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...CORE_MUTANTS,
   ...QUEUE_MUTANTS,
   ...OUTBOX_MUTANTS,
+  ...POWER_MUTANTS,
 };
 
 export function mutantChanges(): readonly Change[] {

@@ -97,9 +97,9 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['maxPayloadWindowBytes'],
     changes: [
       [
-        'runtime/host/rumors/closed-logs.ts',
-        'error ? reject(error) : resolve(this.#exchange.loaded(number, record))',
-        'resolve(this.#exchange.loaded(number, record))',
+        'runtime/host/rumors/closed-log.ts',
+        'error ? reject(error) : resolve(this.exchange.loaded(number, record))',
+        'resolve(this.exchange.loaded(number, record))',
       ],
     ],
   },
