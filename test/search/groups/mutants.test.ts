@@ -42,6 +42,11 @@ const UNSEEN_REMOVAL: readonly Step[] = [
 
 const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
   'nobody-holds': [...UNSEEN_REMOVAL, ['settle', {}]],
+  'silent-revocation': [
+    ...UNSEEN_REMOVAL.slice(0, -2),
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', now: true, revoke: true }],
+    ['settle', {}],
+  ],
   'generous-last': [
     ['add', { device: 'Kim', isKeeper: true }],
     ...UNSEEN_REMOVAL.slice(0, 2),
