@@ -97,7 +97,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'write-behind MAX_WAITING_BYTES',
   ],
   'It bounds a cache or a hint, which the node can make again or do without.': [
-    'agent-state-persistence MAX_NUMBER MAX_PRELOADED_BYTES',
+    'agent-state-persistence MAX_PRELOADED_BYTES',
     'backup-feed MAX_CHANGES',
     'carets MAX_PLACES',
     'checkpoint-ladder MAX_CHECKPOINT_BYTES',
@@ -137,7 +137,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'deep-copy MAX_DEPTH',
     'envelope MAX_SLOTS',
     'facts MAX_FACT_BYTES',
-    'id-record MAX_HOPS',
+    'id-record MAX_HOPS MAX_NARROW_AGENT',
     'introduction MAX_TOKENS',
     'invite-link MAX_DATE_MS',
     'keeper-store-client MAX_READ_BYTES',
