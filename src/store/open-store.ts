@@ -2,7 +2,6 @@
  * Opens the store of a node. A corrupt database in the node's directory is repaired, or else renamed and replaced by an
  * empty one. Either is reported.
  */
-import { findTorn } from '#database';
 import type { Clock } from '../base/clock.ts';
 import { MAX_SEEN_IDS } from '../base/ids.ts';
 import { expect, HearsayError } from '../base/errors.ts';
@@ -10,7 +9,8 @@ import { lazily } from '../base/util/lazy-import.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { isDamage, rootCause, storeError } from './database/abstract-level-operations.ts';
 import { openDatabase, type StoreLocation } from './database/open-database.ts';
-import { rescued, wiped, type Rescue } from './database/corruption-report.ts';
+import { joined, rescued, wiped, type Finding, type Rescue } from './database/corruption-report.ts';
+import type { JournalFindings } from './journal/journal-span.ts';
 import { LevelStore } from './level-store.ts';
 import { readCompactionState } from './seen-log/compaction.ts';
 import type { Store } from './store.ts';
@@ -50,17 +50,25 @@ export async function openStore(
   options: StoreOptions = {},
 ): Promise<Store> {
   expect(limits.maxSeen <= MAX_SEEN_IDS, 'limits.maxSeen', `to be at most ${MAX_SEEN_IDS}`, limits.maxSeen);
-  const load = (): Promise<Store> => loadStore(location, limits, now, options);
+  const load = (): Promise<Loaded> => loadStore(location, limits, now, options);
+  let loaded: Loaded;
   try {
-    return await load();
+    loaded = await load();
   } catch (error) {
-    if (!('dir' in location)) throw error;
-    const found = await damageIn(location.dir, error);
-    if (found === undefined) throw error;
-    const { store, rescue } = await rescueStore(location.dir, found, now(), load);
+    if (!('dir' in location) || !isDamage(error)) throw error;
+    const { store, rescue } = await rescueStore(location.dir, String(error.value), now(), load);
     options.damaged?.(rescued(rescue, error));
     return store;
   }
+  const findings = [loaded.log, loaded.journal, loaded.database].filter((one) => one !== undefined);
+  if (findings.length > 0) options.damaged?.(rescued(joined(findings, 'repaired')));
+  return loaded.store;
+}
+
+interface Loaded extends JournalFindings {
+  readonly store: Store;
+  /** Writes that LevelDB's own log has lost. */
+  readonly log: Finding | undefined;
 }
 
 /** Repairs the corrupt database in a directory. If that fails, sets it aside and starts a new one. */
@@ -68,22 +76,28 @@ async function rescueStore(
   dir: string,
   found: string,
   nowMs: number,
-  load: () => Promise<Store>,
+  load: () => Promise<Loaded>,
 ): Promise<{ readonly store: Store; readonly rescue: Rescue }> {
-  const { repairDir, setAside } = await loadRepair();
-  const rescue = await repairDir(dir, found);
+  const { repairDir, restoreAgents, setAside } = await loadRepair();
+  const repair = await repairDir(dir, found);
   try {
-    if (rescue !== undefined) return { store: await load(), rescue };
+    if (repair !== undefined) {
+      const loaded = await load();
+      await restoreAgents(loaded.store);
+      return afterRepair(repair, loaded);
+    }
   } catch (error) {
-    if ((await damageIn(dir, error)) === undefined) throw error;
+    if (!isDamage(error)) throw error;
   }
-  const { started, rescue: aside } = await setAside(dir, found, nowMs, load);
-  return { store: started, rescue: aside };
+  const { started, rescue } = await setAside(dir, found, nowMs, load);
+  return { store: started.store, rescue };
 }
 
-/** Describes the corruption that an error of the database indicates. `undefined` if the data may be intact. */
-async function damageIn(dir: string, error: unknown): Promise<string | undefined> {
-  return isDamage(error) ? String(error.value) : findTorn(dir, error);
+function afterRepair(repair: Finding, { store, journal, database }: Loaded): { store: Store; rescue: Rescue } {
+  // A repair deletes the checkpoint. So the database seems to have gone back, even if it has lost nothing.
+  const older = repair.lost.length > 0 ? (database?.lost ?? []) : [];
+  const repaired = { ...repair, lost: [...repair.lost, ...older] };
+  return { store, rescue: joined(journal === undefined ? [repaired] : [repaired, journal], 'repaired') };
 }
 
 async function loadStore(
@@ -91,10 +105,9 @@ async function loadStore(
   limits: NodeLimits,
   now: () => number,
   options: StoreOptions,
-): Promise<Store> {
+): Promise<Loaded> {
   const database = await openDatabase(location);
-  const repaired = (found: string, lost: string): void =>
-    options.damaged?.(rescued({ found, outcome: 'repaired', lost: [lost], kept: undefined }));
+  let findings: JournalFindings;
   let store: LevelStore;
   try {
     store = new LevelStore(
@@ -104,17 +117,14 @@ async function loadStore(
       options.durability !== 'process',
       await readCompactionState(database.db),
     );
-    const damaged = await store.load((cause) => options.damaged?.(refusedBy(cause)), options.clock, options.wallClock);
-    if (damaged > 0)
-      repaired(`${damaged} damaged bytes in the journal`, 'some rumors, and perhaps some of the last commits');
+    findings = await store.load((cause) => options.damaged?.(refusedBy(cause)), options.clock, options.wallClock);
   } catch (error) {
     await database.release();
     throw storeError(error);
   }
-  if (database.dropped !== undefined) repaired(database.dropped, 'perhaps some of the last commits');
   store.damaged = (cause) => options.damaged?.(awaitsRepair(cause));
   store.wiped = () => options.damaged?.(wiped());
-  return store;
+  return { store, log: database.dropped, ...findings };
 }
 
 function refusedBy(cause: unknown): HearsayError {

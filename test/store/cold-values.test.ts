@@ -121,6 +121,8 @@ test('a start does not read a long log; a read reports its damage, and the next 
   await using({ dir }, saving({ ...BALLAST, [KEY]: VALUE }));
   await spoil('changed');
   for (const file of files()) if (file.includes('journal-')) rmSync(file);
+  await using({ dir }, () => undefined);
+  expect(reports.splice(0)).toMatchObject([{ value: { found: expect.stringContaining('the journal lacks') } }]);
   await using({ dir }, (store) => {
     expect(reports).toEqual([]);
     expect(() => reading(store)).toThrow(expect.objectContaining({ code: 'HEARSAY_STORE_DAMAGED' }));

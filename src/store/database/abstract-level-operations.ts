@@ -19,6 +19,12 @@ export type Database = AbstractLevel<string | Uint8Array | Buffer, unknown, unkn
 /** The options that make keys and values bytes, whatever the database's default encodings are. */
 export const VIEW = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 
+/**
+ * For each write that a later one relies on. A synced batch does not cover the earlier ones, since LevelDB does not
+ * sync a log that it leaves.
+ */
+export const SYNCED = { keyEncoding: 'view', valueEncoding: 'view', sync: true } as const;
+
 /** LevelDB's folder in a node's directory. */
 export const DATABASE_FOLDER = 'db';
 

@@ -13,6 +13,19 @@ export interface Rescue {
   readonly kept: string | undefined;
 }
 
+/** One piece of damage that a start has found and mended. */
+export type Finding = Omit<Rescue, 'outcome'>;
+
+/** Joins the findings of one start, which is reported once. */
+export function joined(findings: readonly Finding[], outcome: Rescue['outcome']): Rescue {
+  return {
+    found: findings.map(({ found }) => found).join('; '),
+    outcome,
+    lost: [...new Set(findings.flatMap(({ lost }) => lost))],
+    kept: findings.find(({ kept }) => kept !== undefined)?.kept,
+  };
+}
+
 /** Wraps the report in a `HEARSAY_STORE_DAMAGED` error. */
 export function rescued(rescue: Rescue, cause?: unknown): HearsayError {
   const { found, outcome, lost, kept } = rescue;

@@ -4,6 +4,7 @@
  */
 import type { Journal } from '../journal/journal-interface.ts';
 import type { Database } from './abstract-level-operations.ts';
+import type { Finding } from './corruption-report.ts';
 
 /**
  * Makes a failed database writable again, or rejects with the reason. A browser may close its database at any time, and
@@ -11,10 +12,26 @@ import type { Database } from './abstract-level-operations.ts';
  */
 export type Recover = (() => Promise<void>) | undefined;
 
+/** The header of a database, as far as the files beside it know it. */
+export interface SpareHeader {
+  readonly incarnation: Uint8Array | undefined;
+  /** At least its first four bytes, which mask the journal's records. */
+  readonly secret: Uint8Array | undefined;
+}
+
+/** Only for a database whose journal lies outside it, and can outlive it. */
+export interface HeaderCopy {
+  /** @returns `undefined` if no node has used the folder */
+  read(): Promise<SpareHeader | undefined>;
+  /** Call it once the database has synced its header. */
+  write(incarnation: Uint8Array, secret: Uint8Array): Promise<void>;
+}
+
 export interface DatabaseHandle {
+  readonly headerCopy?: HeaderCopy;
   readonly db: Database;
-  /** Describes the unreadable entries that LevelDB dropped from its own write-ahead log while opening, if any. */
-  readonly dropped: string | undefined;
+  /** Describes the writes that LevelDB's own write-ahead log has lost, if any. */
+  readonly dropped: Finding | undefined;
   /**
    * Creates the journal that belongs to this database.
    * @param keptBytes the minimum size of the newest records that the journal retains
@@ -29,8 +46,8 @@ export interface DatabaseHandle {
 }
 
 /** A database whose files were repaired. */
-export interface RepairedDatabase extends Pick<DatabaseHandle, 'db' | 'release'> {
-  /** The names of the data files (SSTables) that LevelDB removed from the corrupt database while repairing it. */
+export interface RepairedDatabase extends Pick<DatabaseHandle, 'db' | 'release' | 'headerCopy'> {
+  /** The names of the tables and logs that were missing, or have lost entries. */
   readonly lost: readonly string[];
   /** The folder that now holds the lost files, if there are any. */
   readonly kept: string | undefined;

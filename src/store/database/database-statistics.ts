@@ -6,10 +6,11 @@ import { copyFile, mkdtemp, readdir, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.ts';
-import { JOURNAL_PREFIX } from '../journal/journal-file.ts';
+import { JOURNAL_PREFIX } from '../journal/segment-files.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 import { DATABASE_FOLDER, damage, isDamage, storeError, VIEW, type Database } from './abstract-level-operations.ts';
 import { agentOf, BUCKET_MS, hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_KEY } from './key-layout.ts';
+import { verifyFiles } from './leveldb-files.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
 import { withoutChecksum } from './checksum.ts';
 import { rm } from '../../base/util/retry-while-held.ts';
@@ -69,6 +70,7 @@ async function inspectCopy(dir: string): Promise<Inspection> {
   const copy = await mkdtemp(join(tmpdir(), 'hearsay-inspect-'));
   try {
     const { diskBytes, journalBytes } = await copyFiles(join(dir, DATABASE_FOLDER), copy);
+    await verifyFiles(copy);
     const { Level } = await loadLevel();
     const db: Database = new Level<unknown, unknown>(copy, { createIfMissing: false });
     await db.open();

@@ -67,6 +67,8 @@ const KINDS = Object.keys(PREFIX) as readonly (keyof typeof PREFIX)[];
 const LOG_KEY_BYTES = 13;
 const TWO_TO_32 = 0x1_0000_0000;
 
+export const INCARNATION_BYTES = 16;
+
 /** The key of the schema's number. It must never change, since every release reads it to identify the schema. */
 export const SCHEMA_KEY: Uint8Array = headerKey('schema');
 export const INCARNATION_KEY: Uint8Array = headerKey('incarnation');

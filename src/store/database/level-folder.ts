@@ -2,30 +2,29 @@
  * The database backend for Node: opens and repairs the LevelDB in a node's directory, and renames one that is beyond
  * repair. `#database` in package.json picks this file on Node and indexed-db.ts elsewhere.
  */
-import { chmod, open, readdir, readFile } from 'node:fs/promises';
+import { chmod, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { makeDirectory } from '../../base/util/mkdir.ts';
 import { isHeld, rename, retryWhileHeld, rm } from '../../base/util/retry-while-held.ts';
 import { HearsayError } from '../../base/errors.ts';
-import { JOURNAL_PREFIX, JournalFile } from '../journal/journal-file.ts';
-import { damage, DATABASE_FOLDER, rootCause, storeError, type Database } from './abstract-level-operations.ts';
-import { findLogDamage } from './find-log-damage.ts';
+import { JournalFile } from '../journal/journal-file.ts';
+import { JOURNAL_PREFIX } from '../journal/segment-files.ts';
+import { DATABASE_FOLDER, rootCause, storeError, type Database } from './abstract-level-operations.ts';
+import { joined, type Finding } from './corruption-report.ts';
+import { compactable, KEYS } from './disk-space-reclaimer.ts';
 import { HELD_HERE, holdFolder, withLock } from './folder-lock.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
+import { HeaderFile } from './header-file.ts';
+import { LAST_KEY } from './key-layout.ts';
+import { findDamagedLogs, noteClosedLog, repairSafely, verifyFiles, type DamagedLog } from './leveldb-files.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
+import { keepLost } from './lost-folder.ts';
 import { expectFreeSpace, Reopener } from './reopener.ts';
 
 export { openTrustCopy } from '../trust-file.ts';
 export { recoveryOf } from './reopener.ts';
 
-const DATA_FILE: RegExp = /\.(ldb|sst|log)$/;
-const TABLE: RegExp = /\.(ldb|sst)$/;
-/** Matches the name of a table file in an error of LevelDB. */
-const NAMED_TABLE: RegExp = /[0-9]+\.(ldb|sst)/;
-/** The magic number in the last 8 bytes of every LevelDB table. */
-const TABLE_END = '57fb808b247547db';
-const LOG: RegExp = /^[0-9]+\.log$/;
 /** The size of LevelDB's block cache. Our choice: a few full batches, since a running node rarely reads. */
 const CACHE_BYTES: number = 1024 * 1024;
 
@@ -52,12 +51,19 @@ export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandl
     await chmod(folder, 0o700).catch(() => undefined);
     const { db, dropped, letGo } = await openFiles(folder, wait);
     const reopener = new Reopener(db, folder);
+    const headerCopy = new HeaderFile(folder);
+    const close = async (): Promise<void> => {
+      await db.close();
+      // Without the note, the next start only takes a short log for a torn one.
+      if (headerCopy.isWritten) await noteClosedLog(folder).catch(() => undefined);
+    };
     return {
       db,
       dropped,
+      headerCopy,
       makeJournal: (keptBytes, isSynced, secret) => new JournalFile(folder, keptBytes, isSynced, secret, reopener),
       recover: () => reopener.run(),
-      release: () => db.close().finally(letGo),
+      release: () => close().finally(letGo),
     };
   });
 }
@@ -107,10 +113,10 @@ async function openHeld(folder: string): Promise<Held> {
   const letGo = await holdFolder(folder);
   try {
     // Files come and go while another process starts or writes, so a finding of corruption is confirmed under the lock.
-    const { isNew, dropped } = await inspect(folder).catch(() => withLock(folder, () => inspect(folder)));
+    const { isNew, logs } = await inspect(folder).catch(() => withLock(folder, () => inspect(folder)));
     const db: Database = new Level<unknown, unknown>(folder, { cacheSize: CACHE_BYTES, createIfMissing: isNew });
     await db.open();
-    return { db, dropped, letGo };
+    return { db, dropped: await keepLogs(folder, logs), letGo };
   } catch (error) {
     letGo();
     throw error;
@@ -123,18 +129,20 @@ export function repairFiles(dir: string): Promise<RepairedDatabase> {
     const folder = folderIn(dir);
     const letGo = await holdFolder(folder);
     try {
-      const before = new Set(await filesIn(join(folder, 'lost')));
       const { Level } = await loadLevel();
       // The types of `level` lack `repair`, because its browser build has none.
       const { repair } = Level as unknown as { repair(location: string): Promise<void> };
       // Without free space for new tables, a repair would lose the contents of LevelDB's own write-ahead logs.
-      await withLock(folder, () => expectFreeSpace(folder).then(() => repair(folder)));
-      // Only tables count as lost: LevelDB also moves its log and manifest to `lost`, after reading them.
-      const lost = (await filesIn(join(folder, 'lost'))).filter((file) => TABLE.test(file) && !before.has(file));
+      const { lost, kept } = await withLock(folder, async () => {
+        await expectFreeSpace(folder);
+        return repairSafely(folder, () => repair(folder));
+      });
       const db: Database = new Level<unknown, unknown>(folder, { createIfMissing: false });
       await db.open();
-      const kept = lost.length === 0 ? undefined : join(folder, 'lost');
-      return { db, lost, kept, release: () => db.close().finally(letGo) };
+      const release = (): Promise<void> => db.close().finally(letGo);
+      // A repair puts all tables on one level, where a read takes the highest file number for the newest value.
+      await compactable(db)?.compactRange(Uint8Array.of(0), LAST_KEY, KEYS);
+      return { db, lost, kept, headerCopy: new HeaderFile(folder), release };
     } catch (error) {
       letGo();
       throw error;
@@ -183,49 +191,19 @@ async function renameHeld(dir: string, from: string, to: string): Promise<void> 
   });
 }
 
-/** Describes a truncated table, which LevelDB reports like an unreadable disk. `undefined` for any other error. */
-export async function findTorn(dir: string, error: unknown): Promise<string | undefined> {
-  const [table] = NAMED_TABLE.exec(rootCause(error).message) ?? [];
-  if (table === undefined) return undefined;
-  const end = await readFile(join(dir, DATABASE_FOLDER, table)).then(
-    (bytes) => bytes.subarray(-8).toString('hex'),
-    () => TABLE_END,
-  );
-  return end === TABLE_END ? undefined : `${table} is not whole`;
+async function inspect(folder: string): Promise<{ readonly isNew: boolean; readonly logs: readonly DamagedLog[] }> {
+  return { isNew: await verifyFiles(folder), logs: await findDamagedLogs(folder) };
 }
 
-async function inspect(folder: string): Promise<{ readonly isNew: boolean; readonly dropped: string | undefined }> {
-  const files = await readdir(folder);
-  // LevelDB opens a table at its first read, which is too late to wait for a scanner.
-  if (process.platform === 'win32')
-    for (const file of files.filter((name) => TABLE.test(name))) await (await open(join(folder, file))).close();
-  return { isNew: await checkFiles(folder, files), dropped: await damageInLogs(folder, files) };
-}
-
-/** Detects missing files that LevelDB would not notice. @returns whether there is no database yet */
-async function checkFiles(folder: string, files: readonly string[]): Promise<boolean> {
-  // Without CURRENT, LevelDB starts a new database and deletes the tables of the old one.
-  if (!files.includes('CURRENT')) {
-    if (files.some((file) => DATA_FILE.test(file))) throw damage('the file CURRENT is missing');
-    return true;
+/** Call it once the database is open: only then is it certain that no other process was writing these logs. */
+async function keepLogs(folder: string, logs: readonly DamagedLog[]): Promise<Finding | undefined> {
+  const findings: Finding[] = [];
+  for (const { name, bytes, found } of logs) {
+    // LevelDB has deleted the log, so a failure here must not cost the replay and the report.
+    const kept = await keepLost(folder, `${name}.damaged`, bytes).catch(() => undefined);
+    findings.push({ found, lost: ['perhaps some of the last commits'], kept });
   }
-  const current = await readFile(join(folder, 'CURRENT'), 'latin1');
-  const [manifest] = /^MANIFEST-[0-9]+(?=\n$)/.exec(current) ?? [];
-  // CURRENT names LevelDB's manifest file. If it holds no such name, LevelDB itself reports the corruption.
-  if (manifest !== undefined && !files.includes(manifest)) throw damage(`the file ${manifest} is missing`);
-  // Once a database was opened, it always has a log. Without it, the last writes are lost.
-  if (current !== 'MANIFEST-000001\n' && !files.some((file) => file.endsWith('.log')))
-    throw damage('the log file is missing');
-  return false;
-}
-
-/** Call it before the database opens, which deletes the logs. */
-async function damageInLogs(folder: string, files: readonly string[]): Promise<string | undefined> {
-  for (const file of files.filter((name) => LOG.test(name))) {
-    const found = findLogDamage(await readFile(join(folder, file)));
-    if (found !== undefined) return `${file}: ${found}`;
-  }
-  return undefined;
+  return findings.length === 0 ? undefined : joined(findings, 'repaired');
 }
 
 async function filesIn(folder: string): Promise<string[]> {

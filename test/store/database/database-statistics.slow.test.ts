@@ -51,7 +51,7 @@ describe('inspecting a database', () => {
       ids: { groups: 2, records: 25, bytes: 2 * (13 + 4) + 25 * 36, oldestMs: NOW, newestMs: NOW + BUCKET_MS },
       journalBytes: expect.any(Number),
       agents: [{ name: AGENT, entries: 4, bytes: expect.any(Number) }],
-      values: { count: 4, bytes: expect.any(Number) },
+      values: { count: 5, bytes: expect.any(Number) },
     });
     expect(found.journalBytes).toBeGreaterThan(25 * 36);
     expect(found.diskBytes).toBeGreaterThan(found.journalBytes);

@@ -31,6 +31,19 @@ test.each([0, 4, 5, 6, 7, 32_768, 70_000, 140_000])('a flipped byte at offset %i
   expect(findLogDamage(Uint8Array.from(log).with(at, log[at]! ^ 0xff))).toMatch(/^dropping \d+ bytes/);
 });
 
+test('a last write of which a disk has kept only some sectors is no damage, unless the database was closed after it', () => {
+  for (const sector of [103_424, 131_072, 143_360]) {
+    const torn = Buffer.from(log).fill(0, sector, Math.min(sector + 512, log.length));
+    expect([findLogDamage(torn), findLogDamage(torn, log.length)]).toEqual([undefined, expect.any(String)]);
+  }
+});
+
+test('a length that reaches beyond the end is damage if a later write is intact', () => {
+  const wrong = Buffer.from(log.subarray(98_304, 103_600));
+  wrong.writeUInt16LE(30_000, 4);
+  expect(findLogDamage(wrong)).toMatch(/^dropping \d+ bytes at offset 0/);
+});
+
 test('a block of zeros before other records is damage', () => {
   expect(findLogDamage(Buffer.from(log).fill(0, 0, 32_768))).toBe('dropping 32768 bytes at offset 0');
 });

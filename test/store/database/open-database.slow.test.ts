@@ -303,8 +303,8 @@ describe('damaged files', () => {
     ]);
   });
 
-  test('a database without its only table is set aside under a dated name', async () => {
-    files(/\.ldb$/).forEach((file) => rmSync(file));
+  test('a database without its only table, its journal and the copy of its header is set aside under a dated name', async () => {
+    files(/\.ldb$|^journal-|^header-copy$/).forEach((file) => rmSync(file));
     const { told, seen } = await rescue();
     expect([told.length, told[0]?.outcome, seen]).toEqual([1, 'set-aside', 0]);
     expect(told[0]?.kept).toMatch(/db\.damaged-[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9-]+Z$/);
@@ -350,7 +350,7 @@ describe('damaged files', () => {
         found: expect.stringMatching(/dropping [0-9]+ bytes/),
         outcome: 'repaired',
         lost: ['perhaps some of the last commits'],
-        kept: undefined,
+        kept: join(db(), 'lost'),
       },
     ]);
     expect([after.seenCount, (await after.readAgent(AGENT))?.saved.size]).toEqual([300, 101]);
@@ -369,7 +369,7 @@ describe('damaged files', () => {
         found: expect.stringMatching(/^[0-9]+ damaged bytes in the journal$/),
         outcome: 'repaired',
         lost: ['some rumors, and perhaps some of the last commits'],
-        kept: undefined,
+        kept: join(db(), 'lost'),
       },
     ]);
     expect(left).toEqual({ seen: 200, saved: numberBytes(199) });

@@ -33,7 +33,7 @@ function slowDatabase(refused: (error: unknown) => void = () => undefined): {
     return new Promise((resolve, reject) => (settle = (error) => (error === undefined ? resolve() : reject(error))));
   };
   const port = {
-    db: { batch } as unknown as Database,
+    db: { batch, supports: { additionalMethods: {} } } as unknown as Database,
     cold: new ColdValues({ supports: {} } as unknown as Database, nameOf),
     isSynced: false,
     sequence: new BatchSequenceNumberAllocator(() => 0),
