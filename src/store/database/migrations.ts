@@ -6,7 +6,7 @@
 import { ID_BYTES } from '../../base/ids.ts';
 import { readsSynchronously, separated } from '../cold-values.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
-import { damage, VIEW, type Database, type Operation } from './abstract-level-operations.ts';
+import { damage, SYNCED, VIEW, type Database, type Operation } from './abstract-level-operations.ts';
 import {
   hasChecksum,
   kindOf,
@@ -44,7 +44,7 @@ export async function migrate(db: Database, version: number): Promise<void> {
         { type: 'put', key: SCHEMA_KEY, value: schemaBytes(from + 1) },
         { type: 'put', key: MIGRATING_KEY, value: NOTHING },
       ],
-      VIEW,
+      SYNCED,
     );
     await finish(db, from, NOTHING);
   }
@@ -56,7 +56,7 @@ async function finish(db: Database, from: number, after: Uint8Array): Promise<vo
   if (step === undefined) throw damage(`it notes an unknown migration from schema ${from}`);
   const changesNothing = step === keepAll || (step === separateCold && !readsSynchronously(db));
   if (!changesNothing) await rewrite(db, step, after);
-  await db.del<Uint8Array>(MIGRATING_KEY, { keyEncoding: VIEW.keyEncoding });
+  await db.del<Uint8Array>(MIGRATING_KEY, SYNCED);
 }
 
 async function rewrite(db: Database, step: Step, after: Uint8Array): Promise<void> {
@@ -72,7 +72,7 @@ async function rewrite(db: Database, step: Step, after: Uint8Array): Promise<voi
         .filter(([key]) => hasChecksum(key))
         .flatMap(([key, value]) => changed(key, value, step(key, value)));
       const done = { type: 'put' as const, key: MIGRATING_KEY, value: entries.at(-1)![0] };
-      await db.batch<Uint8Array, Uint8Array>([...puts, done], VIEW);
+      await db.batch<Uint8Array, Uint8Array>([...puts, done], SYNCED);
     }
   } finally {
     await iterator.close();

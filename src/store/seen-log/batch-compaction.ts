@@ -11,7 +11,7 @@ import {
   batchesOf,
   checkedValue,
   putInPlace,
-  VIEW,
+  SYNCED,
   type Database,
   type Operation,
 } from '../database/abstract-level-operations.ts';
@@ -105,5 +105,5 @@ async function write(db: Database, { keys, records, merged, read }: Run): Promis
     .slice(0, records.size === 0 ? undefined : -1)
     .map((key) => ({ type: 'del', key }));
   if (records.size > 0) operations.push(putInPlace(last, merged.take()));
-  await db.batch<Uint8Array, Uint8Array>(operations, VIEW);
+  await db.batch<Uint8Array, Uint8Array>(operations, SYNCED);
 }
