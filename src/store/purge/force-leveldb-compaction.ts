@@ -3,7 +3,7 @@
  * data leave the disk. Its manifest and its file LOG contain keys, but no values. Other databases offer no such
  * control.
  */
-import { double, put, VIEW, type Database, type Operation } from '../database/abstract-level-operations.ts';
+import { double, put, SYNCED, VIEW, type Database, type Operation } from '../database/abstract-level-operations.ts';
 import { AgentPart, agentEnd, agentKey, coldKey, JOURNAL_RANGE, LAST_KEY } from '../database/key-layout.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 import { compactable, KEYS } from '../database/disk-space-reclaimer.ts';
@@ -31,7 +31,10 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
     await compact();
     // A table flushed from the memtable has every version of a key, and LevelDB rewrites a bottom-level table only to
     // merge another into it. So this write creates a table that spans the agent's keys.
-    await write(port, async () => [...(await boundsOf(db, agent)), ...coldBounds.map((key) => put(key, double(0)))]);
+    await write(port, async () => [
+      ...(await port.seenLog.reads.track(boundsOf(db, agent))),
+      ...coldBounds.map((key) => put(key, double(0))),
+    ]);
     await compact();
     await write(port, () => Promise.resolve(coldBounds.map((key) => ({ type: 'del', key }))));
   }
@@ -68,7 +71,7 @@ async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
 function write({ db, behind }: AgentCompactionPort, operations: () => Promise<Operation[]>): Promise<void> {
   return behind.read(async () => {
     if (behind.hasFailed) throw new Error('the database takes nothing');
-    await db.batch<Uint8Array, Uint8Array>(await operations(), VIEW).catch((error: unknown) => {
+    await db.batch<Uint8Array, Uint8Array>(await operations(), SYNCED).catch((error: unknown) => {
       behind.failed();
       throw error;
     });

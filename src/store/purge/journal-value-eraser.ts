@@ -9,6 +9,7 @@ import { isKeyOf, writeUint32 } from '../database/key-layout.ts';
 import type { Journal, Rewritten } from '../journal/journal-interface.ts';
 import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record-format.ts';
 import { nameOf, type WriteBehind } from '../journal/write-behind.ts';
+import type { OpenReads } from '../open-reads.ts';
 
 /** The size of one rewrite batch. Our choice: as much as the write-behind buffer holds. */
 const REWRITE_BYTES: number = 4 * 1024 * 1024;
@@ -16,6 +17,7 @@ const REWRITE_BYTES: number = 4 * 1024 * 1024;
 export interface ScrubPort {
   readonly journal: Journal;
   readonly behind: WriteBehind;
+  readonly reads: OpenReads;
   /** Masks the record headers. See journal/record-format.ts. */
   readonly secret: number;
 }
@@ -26,7 +28,7 @@ export interface ScrubPort {
  * @throws errors of the disk
  */
 export async function scrubJournal(port: ScrubPort, agents: readonly string[], end: number): Promise<void> {
-  const { journal, behind, secret } = port;
+  const { journal, behind, reads, secret } = port;
   let records: Rewritten[] = [];
   let bytes = 0;
   const rewrite = async (): Promise<void> => {
@@ -35,8 +37,8 @@ export async function scrubJournal(port: ScrubPort, agents: readonly string[], e
     [records, bytes] = [[], 0];
   };
   // Oldest first, so that after a crash no value outlives a newer value of its key.
-  for (const [position, keys] of await findSuperseded(journal, agents, end)) {
-    const record = await readRecordAt(journal, position);
+  for (const [position, keys] of await reads.track(findSuperseded(port, agents, end))) {
+    const record = await reads.track(readRecordAt(journal, position));
     blank(record, keys, secret);
     records.push({ position, record });
     bytes += record.length;
@@ -47,7 +49,7 @@ export async function scrubJournal(port: ScrubPort, agents: readonly string[], e
 
 /** Finds the values that a later record overwrites or deletes. @returns their keys by record position, in order */
 async function findSuperseded(
-  journal: Journal,
+  { journal, reads }: ScrubPort,
   agents: readonly string[],
   end: number,
 ): Promise<readonly (readonly [position: number, keys: ReadonlySet<string>])[]> {
@@ -62,7 +64,10 @@ async function findSuperseded(
     if (type === 'put') lastPuts.set(name, position);
     else lastPuts.delete(name);
   };
-  await journal.scan((position) => ({ operation: (one) => note(one, position), rumors: () => undefined }));
+  await journal.scan((position) => {
+    reads.proceeds();
+    return { operation: (one) => note(one, position), rumors: () => undefined };
+  });
   return [...superseded].sort(([a], [b]) => a - b);
 }
 

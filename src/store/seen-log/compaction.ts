@@ -182,9 +182,11 @@ export class Compaction {
     // The counter is reset even if the merge fails, so that a failing merge is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
-      this.#records -= await mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>
-        seen.hasRecord(bytes, at),
-      );
+      const remembers = (bytes: Uint8Array, at: number): boolean => {
+        if (!log.reads.proceeds()) throw new Error('the store has closed without this merge');
+        return seen.hasRecord(bytes, at);
+      };
+      this.#records -= await mergeIds(db, isBefore(start, from) ? from : start, before, remembers);
       this.#mergedTo = before;
     };
     void log.exclusively(work).finally(() => (this.#merging = false));

@@ -5,6 +5,7 @@
 import { batchesOf, damage, checkedValue, VIEW, type Database } from '../database/abstract-level-operations.ts';
 import { isBefore, LOG_END, LOG_START, logKey, logPosition, type LogPosition } from '../database/key-layout.ts';
 import type { DiskSpaceReclaimer } from '../database/disk-space-reclaimer.ts';
+import type { OpenReads } from '../open-reads.ts';
 
 /** The read-ahead of a scan, in bytes. Our choice: a few full batches. */
 const READ_AHEAD_BYTES: number = 1024 * 1024;
@@ -13,6 +14,7 @@ const READ_AHEAD_BYTES: number = 1024 * 1024;
 export class SeenLog {
   /** The number of unfinished iterations of {@link entries}. */
   readers = 0;
+  readonly reads: OpenReads;
   readonly #db: Database;
   /** The log is empty before this position. A delete from the first key would scan all tombstones again. */
   #start: LogPosition = LOG_START;
@@ -21,9 +23,10 @@ export class SeenLog {
   readonly #failed: () => void;
 
   /** @param failed called when deleting or merging batches of the seen-log has failed */
-  constructor(db: Database, space: DiskSpaceReclaimer, failed: () => void) {
+  constructor(db: Database, space: DiskSpaceReclaimer, reads: OpenReads, failed: () => void) {
     this.#db = db;
     this.#space = space;
+    this.reads = reads;
     this.#failed = failed;
   }
 
@@ -68,7 +71,8 @@ export class SeenLog {
     return working;
   }
 
+  /** Waits for the delete or merge in progress. @throws if its read hangs, and is given up */
   async idle(): Promise<void> {
-    await this.#working;
+    if (this.#working !== undefined) await this.reads.track(this.#working);
   }
 }
