@@ -140,7 +140,8 @@ test.each(['redo log', 'record'])('a crash that tears the %s loses nothing, and 
   const store = await open();
   await fill(store);
   await store.close();
-  expect(await spawnFixture('store/fixtures/torn-purge', [dir, torn]).ended).toEqual({ code: null, signal: 'SIGKILL' });
+  const child = spawnFixture('store/fixtures/torn-purge', [dir, torn]);
+  expect([await child.ended, child.output]).toEqual([{ code: null, signal: 'SIGKILL' }, []]);
   expect(filesWith(dir, SECRET)).not.toEqual([]);
   await expectTheRest();
   expect([filesWith(dir, SECRET), damages]).toEqual([[], []]);
