@@ -3,10 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { Level } from 'level';
+import type { MemoryLevel } from 'memory-level';
 import { firstValueFrom } from 'rxjs';
 import { defineMarks, withGossip, type HearsayNode, type NodeEvent } from '../../src/index.ts';
 import { startRelayNode } from '../../src/node/relay-node.ts';
-import { agentKey, AgentPart } from '../../src/store/database/key-layout.ts';
+import { VIEW } from '../../src/store/database/abstract-level-operations.ts';
+import { agentKey, AgentPart, JOURNAL_RANGE } from '../../src/store/database/key-layout.ts';
+import { CHECKPOINT_KEY } from '../../src/store/journal/write-behind.ts';
 import { befriend, newRemains, TestNetwork, type Remains } from '../support/nodes.ts';
 import { turn, until } from '../support/until.ts';
 
@@ -184,6 +187,24 @@ describe('without its second copy', () => {
     expect([node.pals.isTrustLost(), events.includes('trust-lost')]).toEqual([false, false]);
   });
 
+  test.each([true, false])(
+    'a damaged record in a given store loses trust unless it was applied: %s',
+    async (isApplied) => {
+      const network = new TestNetwork();
+      const before = await network.node('ann');
+      await before.pals.block(newRemains('cat').identity.id);
+      await (await run(before)).app.publish('note', 'this record stays in the journal');
+      await before.close();
+      const store = before.remains.store as MemoryLevel;
+      for (const [key, value] of await store.iterator<Uint8Array, Uint8Array>({ ...JOURNAL_RANGE, ...VIEW }).all())
+        await store.put(key, value.subarray(0, -1), VIEW);
+      if (!isApplied) await store.del(CHECKPOINT_KEY, VIEW);
+
+      const { node, events } = await run(await network.node('ann', {}, before.remains));
+      expect([events.includes('damaged'), node.pals.isTrustLost()]).toEqual([true, !isApplied]);
+    },
+  );
+
   test('a damaged relay stays online', async () => {
     const { network, dir } = await lost();
     const { identity, listen } = newRemains('relay');
@@ -196,5 +217,26 @@ describe('without its second copy', () => {
     } finally {
       await node.close();
     }
+  });
+});
+
+describe('on an earlier copy of its whole directory', () => {
+  test('a node learns of a later parting from the peer, says so, and sends that peer nothing', async () => {
+    const { dir, start, ann: first, bob, cat } = await scene();
+    await first.node.close();
+    cpSync(dir, `${dir}-copy`, { recursive: true });
+    const second = await start();
+    await second.node.pals.part(cat.node.id);
+    await until(() => cat.node.pals.leeches().length === 0);
+    await second.node.close();
+    rmSync(dir, { recursive: true });
+    cpSync(`${dir}-copy`, dir, { recursive: true });
+
+    const ann = await start();
+    await ann.app.publish('note', 'for Bob');
+    await until(() => ann.events.includes('gone-back') && bob.heard.includes('for Bob'));
+    expect(ann.node.pals.targets()).toEqual([bob.node.id]);
+    await ann.node.close();
+    expect([cat.heard, cat.node.pals.leeches()]).toEqual([[], []]);
   });
 });

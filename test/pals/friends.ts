@@ -55,7 +55,7 @@ export const emitted = (type: 'meet' | 'part' | 'near' | 'away', peer: PeerId): 
   type: 'Emit',
   event: { type, peer },
 });
-export const notified = (type: 'added' | 'dropped' | 'reset', peer: PeerId): PalsEffect => ({
+export const notified = (type: 'added' | 'dropped' | 'reset' | 'ahead', peer: PeerId): PalsEffect => ({
   type: 'Notify',
   notice: { type, peer },
 });

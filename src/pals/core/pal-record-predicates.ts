@@ -1,7 +1,7 @@
 /** Predicates on a peer's `PalRecord`, and the choice of a record to evict. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import { RETRY_FOR_MS, type Gesture } from './friend-messages.ts';
-import type { PalRecord } from './types.ts';
+import type { OwnGesture, PalRecord } from './types.ts';
 
 /** The record of an unknown peer. */
 export const STRANGER: PalRecord = Object.freeze({
@@ -19,6 +19,11 @@ export function hasAddedUs({ theirs }: PalRecord): boolean {
 /** Whether this node's `hey` or `bye` (it added or dropped the peer) is too old to be retransmitted. */
 export function isGivenUp(mine: Gesture, nowMs: number): boolean {
   return nowMs - mine.seq > RETRY_FOR_MS;
+}
+
+/** The highest `seq` of this node's gestures that the peer can hold. An acknowledged one has replaced all others. */
+export function highestSeq({ seq, acked, highest = seq }: OwnGesture): number {
+  return acked ? seq : highest;
 }
 
 /** Finds the evictable peer whose last gesture is oldest. */

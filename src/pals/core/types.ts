@@ -3,6 +3,14 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
 import type { Gesture, GestureRefusal, Hello, SentGesture } from './friend-messages.ts';
 
+export interface OwnGesture extends Gesture {
+  readonly acked: boolean;
+  /** The `seq` of an earlier gesture that is higher, since the clock has gone back. The peer may still hold it. */
+  readonly highest?: number;
+  /** Set on the `bye` that answers a peer who holds a gesture which this node has forgotten. No user asked for it. */
+  readonly isForced?: true;
+}
+
 /** The friendship state of one peer. Immutable: a change makes a new record. */
 export interface PalRecord {
   /** The user's labels for the peer, sorted. `null` if this node has not added the peer. */
@@ -10,7 +18,7 @@ export interface PalRecord {
   /** Whether the peer acknowledged (`true`) or refused (`false`) being added by this node. `null` without an answer. */
   readonly receipt: boolean | null;
   /** This node's last friendship message to the peer: `hey` if it has added the peer, `bye` if it has dropped it. */
-  readonly mine: (Gesture & { readonly acked: boolean }) | null;
+  readonly mine: OwnGesture | null;
   /** The peer's last friendship message to this node: `hey` if it has added this node, `bye` if it has dropped it. */
   readonly theirs: Gesture | null;
   /** The id of the peer's database, as last received. A different id means that the peer has lost its data. */
@@ -37,9 +45,12 @@ export interface PalsEvent {
   readonly peer: PeerId;
 }
 
-/** A notification for the user: a peer added or dropped this node. `reset`: the peer lost its data and its friends. */
+/**
+ * A notification for the user: a peer added or dropped this node. `reset`: the peer lost its data and its friends.
+ * `ahead`: the peer holds a gesture that this node has forgotten.
+ */
 export interface PalsNotice {
-  readonly type: 'added' | 'dropped' | 'reset';
+  readonly type: 'added' | 'dropped' | 'reset' | 'ahead';
   readonly peer: PeerId;
 }
 

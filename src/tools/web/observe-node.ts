@@ -18,6 +18,7 @@ const TROUBLE: ReadonlySet<NodeEvent['type']> = new Set<NodeEvent['type']>([
   'dropped',
   'damaged',
   'trust-lost',
+  'gone-back',
 ]);
 
 /** Returns an event's text, which the page prints after the peer's name if the event has a peer. */
@@ -33,6 +34,8 @@ function nodeEventText(event: NodeEvent): string | undefined {
       return 'removed you';
     case 'pal-reset':
       return 'came back without any data';
+    case 'gone-back':
+      return 'knows of a later change than your data have, and was removed. Check your friends and blocks';
     case 'dial-failed':
       // A failed dial to a known peer needs no entry in the activity log: the page shows that peer as away.
       return event.peer === undefined ? `Nobody answers at ${event.address}` : undefined;

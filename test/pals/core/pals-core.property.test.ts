@@ -11,6 +11,8 @@ class Node {
   readonly id: PeerId;
   readonly disk = new Map<PeerId, PalRecord>();
   offMs = 0;
+  /** How often it has reported a peer that is ahead. */
+  alarms = 0;
   #lives = 0;
   core: PalsCore;
 
@@ -24,12 +26,19 @@ class Node {
     for (const effect of effects) {
       if (effect.type === 'Save') this.disk.set(effect.peer, effect.record);
       if (effect.type === 'Forget') this.disk.delete(effect.peer);
+      if (effect.type === 'Notify' && effect.notice.type === 'ahead') this.alarms += 1;
     }
     return effects;
   }
 
   restart(): void {
     this.core = this.#start();
+  }
+
+  returnTo(copy: ReadonlyMap<PeerId, PalRecord>): void {
+    this.disk.clear();
+    for (const [peer, record] of copy) this.disk.set(peer, record);
+    this.restart();
   }
 
   reset(): void {
@@ -207,6 +216,54 @@ describe('two cores', () => {
   });
 });
 
+describe('a directory that goes back', () => {
+  const withoutResets = fc.array(
+    act.filter(({ type }) => type !== 'reset'),
+    { maxLength: 30 },
+  );
+
+  test('no loss, restart or jump of a clock is taken for one', () => {
+    const jump = fc.record({
+      type: fc.constant('clock' as const),
+      who: fc.boolean(),
+      offMs: fc.constantFrom(0, -3 * DAY),
+    });
+    const step = fc.record({ type: fc.constantFrom('meet', 'part', 'timer', 'restart'), who: fc.constant(true) });
+    fc.assert(
+      fc.property(withoutResets, fc.array(fc.oneof(jump, step), { maxLength: 12, size: 'max' }), (moves, offline) => {
+        const world = new World();
+        for (const move of moves) world.act(move);
+        world.connect();
+        for (const move of offline) world.act(move);
+        [world.ann.offMs, world.bob.offMs] = [0, 0];
+        world.ann.restart();
+        world.connect();
+        return world.ann.alarms + world.bob.alarms === 0;
+      }),
+      { numRuns: 1_000 },
+    );
+  });
+
+  test('P10: it renews no friendship that the peer knows to be over, and is reported if the peer is ahead', () => {
+    fc.assert(
+      fc.property(withoutResets, withoutResets, (before, after) => {
+        const world = new World();
+        const { ann, bob } = world;
+        for (const move of before) world.act(move);
+        const copy = new Map(ann.disk);
+        for (const move of after) world.act(move);
+        world.connect();
+        const [saved, held] = [copy.get(BOB)?.mine, bob.disk.get(ANN)?.theirs];
+        ann.returnTo(copy);
+        world.connect();
+        if (!saved || !held || held.seq <= saved.seq) return ann.alarms === 0;
+        return ann.alarms === 1 && !ann.core.friends.isAdded(BOB) && !bob.core.friends.addedUs().includes(ANN);
+      }),
+      { numRuns: 1_000 },
+    );
+  });
+});
+
 const peer = fc.constantFrom(ANN, BOB, CAT, DAN, 'e'.repeat(64) as PeerId, 'f'.repeat(64) as PeerId);
 const seq = fc.oneof(
   fc.nat(9),
@@ -236,6 +293,20 @@ const input: fc.Arbitrary<PalsInput> = fc.oneof(
 );
 
 describe('any inputs', () => {
+  test('a hello, whatever it claims, adds nobody, and changes no record but that of its sender', () => {
+    fc.assert(
+      fc.property(fc.array(input, { maxLength: 20 }), peer, hello, (inputs, from, said) => {
+        const node = new Node(ANN);
+        for (const next of inputs) node.step(next, NOW);
+        node.restart();
+        const before = node.core.friends.added();
+        const effects = node.step({ type: 'HelloReceived', from, hello: said }, NOW);
+        const isOwn = effects.every((effect) => effect.type !== 'Save' || effect.peer === from);
+        return isOwn && node.core.friends.added().every((one) => before.includes(one));
+      }),
+    );
+  });
+
   test('whatever the inputs, the graph stays bounded, never contains ourselves, and survives a restart', () => {
     fc.assert(
       fc.property(

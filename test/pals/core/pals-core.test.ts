@@ -64,6 +64,7 @@ const greeted = (to: PeerId, said: Partial<Hello> = {}): PalsEffect => ({
   hello: { incarnation: incarnationOf(1), mine: null, held: null, ...said },
 });
 const mine = (kind: 'hey' | 'bye', seq: number, acked = false): PalRecord['mine'] => ({ kind, seq, acked });
+const forced = (seq: number): PalRecord['mine'] => ({ kind: 'bye', seq, acked: false, isForced: true });
 
 function run({ saved, before = [], input, atMs = NOW }: Row): readonly PalsEffect[] {
   const core = ann(saved);
@@ -436,7 +437,7 @@ describe('clocks', () => {
     expect(core.step({ type: 'TimerFired', peer: BOB }, NOW)).toEqual([
       sent(BOB, 'hey', NOW),
       timer(BOB),
-      kept(BOB, { lists: [], mine: mine('hey', NOW) }),
+      kept(BOB, { lists: [], mine: { kind: 'hey', seq: NOW, acked: false, highest: NOW + 365 * DAY } }),
     ]);
   });
 
@@ -550,9 +551,49 @@ describe('hello', () => {
       ],
     },
     {
-      name: 'if a hello shows a later gesture of ours than we remember, we send one with a higher seq',
-      saved: [[BOB, { ...target(5), incarnation: incarnationOf(2) }]],
+      name: 'P10: if a hello shows a later gesture of ours than we remember, we say so, and drop the peer',
+      saved: [[BOB, { ...target(5, ['chess']), incarnation: incarnationOf(2) }]],
       before: [up(BOB)],
+      input: hello(BOB, { held: NOW + HOUR }),
+      effects: [
+        emitted('part', BOB),
+        notified('ahead', BOB),
+        sent(BOB, 'bye', NOW + HOUR + 1),
+        timer(BOB),
+        kept(BOB, { mine: forced(NOW + HOUR + 1), incarnation: incarnationOf(2) }),
+      ],
+    },
+    {
+      name: 'a peer that has lost its data meanwhile shows a forgotten gesture, too',
+      saved: [[BOB, { ...target(5), incarnation: incarnationOf(3) }]],
+      before: [up(BOB)],
+      input: hello(BOB, { held: 6 }),
+      effects: [
+        notified('reset', BOB),
+        emitted('part', BOB),
+        notified('ahead', BOB),
+        sent(BOB, 'bye', NOW),
+        timer(BOB),
+        kept(BOB, { mine: forced(NOW), incarnation: incarnationOf(2) }),
+      ],
+    },
+    {
+      name: 'a peer that claims ever later gestures of ours is reported only once',
+      saved: [[BOB, { ...STRANGER, mine: forced(5), incarnation: incarnationOf(2) }]],
+      before: [up(BOB)],
+      input: hello(BOB, { held: 6 }),
+      effects: [sent(BOB, 'bye', NOW), timer(BOB), kept(BOB, { mine: forced(NOW), incarnation: incarnationOf(2) })],
+    },
+    {
+      name: 'a peer to which we remember no gesture cannot make us report anything',
+      saved: [[BOB, leeche(7)]],
+      before: [up(BOB)],
+      input: hello(BOB, { held: 6 }),
+      effects: [sent(BOB, 'bye', NOW), timer(BOB), kept(BOB, { ...leeche(7), mine: mine('bye', NOW) })],
+    },
+    {
+      name: 'a meeting of this run outranks a later gesture that the peer holds',
+      before: [up(BOB), meet(BOB)],
       input: hello(BOB, { held: NOW + HOUR }),
       effects: [
         sent(BOB, 'hey', NOW + HOUR + 1),
@@ -577,9 +618,11 @@ describe('hello', () => {
       before: [up(BOB)],
       input: hello(BOB, { held: NOW + DAY }),
       effects: [
-        sent(BOB, 'hey', NOW),
+        emitted('part', BOB),
+        notified('ahead', BOB),
+        sent(BOB, 'bye', NOW),
         timer(BOB),
-        kept(BOB, { lists: [], mine: mine('hey', NOW), incarnation: incarnationOf(2) }),
+        kept(BOB, { mine: forced(NOW), incarnation: incarnationOf(2) }),
       ],
     },
   ])('$name', (row) => expect(run(row)).toEqual(row.effects));
