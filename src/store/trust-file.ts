@@ -65,12 +65,15 @@ class TrustFile implements TrustCopy {
   /** `undefined` if the file must be written anew. */
   #extent: Extent | undefined;
   #incarnation = '';
+  /** Whether the disk may have a valid file with entries, which an unsynced write could leave in force. */
+  #hadEntries: boolean;
 
   constructor(dir: string, isSynced: boolean, failed: (cause: unknown) => void, found?: CopiedTrust & Extent) {
     this.#dir = dir;
     this.#isSynced = isSynced;
     this.#failed = failed;
     this.#found = found;
+    this.#hadEntries = (found?.length ?? 0) > 0;
     this.#extent = found && { length: found.length, crc: found.crc, changes: found.changes };
   }
 
@@ -117,11 +120,13 @@ class TrustFile implements TrustCopy {
       // Somebody may have deleted the file, or another program may hold it for a moment.
       return isNew ? void this.#failed(error) : this.#write([], all, end, isClosed);
     }
+    this.#hadEntries ||= added.length > 0;
     // A header that only moves the position needs no sync: the one before it is true, too.
-    if (this.#isSynced && (isNew || added.length > 0)) return this.#sync(fd, isNew);
+    if (this.#isSynced && (added.length > 0 || (isNew && this.#hadEntries))) return this.#sync(fd, before.length === 0);
     return void closeSync(fd);
   }
 
+  /** @param isNew whether the file's name may be unsynced */
   async #sync(fd: number, isNew: boolean): Promise<void> {
     try {
       await promisify(fdatasync)(fd).finally(() => closeSync(fd));
