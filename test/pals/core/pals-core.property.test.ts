@@ -244,7 +244,7 @@ describe('a directory that goes back', () => {
     );
   });
 
-  test('P10: it renews no friendship that the peer knows to be over, and is reported if the peer is ahead', () => {
+  test('it renews no friendship that the peer knows to be over, and is reported if the peer is ahead', () => {
     fc.assert(
       fc.property(withoutResets, withoutResets, (before, after) => {
         const world = new World();

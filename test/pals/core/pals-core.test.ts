@@ -551,7 +551,8 @@ describe('hello', () => {
       ],
     },
     {
-      name: 'P10: if a hello shows a later gesture of ours than we remember, we say so, and drop the peer',
+      // test/rules.md#p10
+      name: 'if a hello shows a later gesture of ours than we remember, we say so, and drop the peer',
       saved: [[BOB, { ...target(5, ['chess']), incarnation: incarnationOf(2) }]],
       before: [up(BOB)],
       input: hello(BOB, { held: NOW + HOUR }),
