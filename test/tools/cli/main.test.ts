@@ -43,7 +43,7 @@ describe('every command', () => {
       'service',
       'sim',
     ].map((name) => [name]),
-    ...['meet', 'part', 'list', 'block', 'unblock', 'blocked'].map((name) => ['pals', name]),
+    ...['meet', 'part', 'list', 'block', 'unblock', 'confirm', 'blocked'].map((name) => ['pals', name]),
     ...['get', 'set'].map((name) => ['config', name]),
     ['store', 'inspect'],
     ['seen', 'export'],
