@@ -1,5 +1,7 @@
-/** Keeps a node offline from a loss of its trust until the user has confirmed it. */
+/** Reports that a node's trust is lost or outdated, and keeps it offline from a loss until the user has confirmed. */
+import { nextTurn } from '#platform';
 import { HearsayError } from '../base/errors.ts';
+import type { PeerId } from '../base/ids.ts';
 import type { NodeSetup } from './groups-part.ts';
 import type { Problems } from './problems/problems.ts';
 
@@ -8,6 +10,8 @@ export class TrustGate {
   readonly #problems: Problems;
   readonly #redial: () => void;
   #isShut: boolean;
+  /** The peers that proved to be ahead during the start, when nobody could subscribe. `undefined` afterwards. */
+  #early: PeerId[] | undefined = [];
 
   constructor({ store, events, isRelay = false }: NodeSetup, problems: Problems, redial: () => void) {
     this.#events = events;
@@ -22,8 +26,17 @@ export class TrustGate {
 
   readonly whyOffline = (): HearsayError | undefined => (this.#isShut ? trustLost() : undefined);
 
-  report(): void {
-    if (this.#isShut) this.#events.emit({ type: 'trust-lost', error: trustLost() });
+  /** In the next turn, the caller of `createNode` has subscribed. */
+  started(): void {
+    const early = this.#early ?? [];
+    this.#early = undefined;
+    for (const peer of early) this.wentBack(peer);
+    if (this.#isShut) nextTurn(() => this.#isShut && this.#events.emit({ type: 'trust-lost', error: trustLost() }));
+  }
+
+  wentBack(peer: PeerId): void {
+    if (this.#early === undefined) nextTurn(() => this.#events.emit({ type: 'gone-back', peer }));
+    else this.#early.push(peer);
   }
 
   /** Call it once the confirmation is saved. */
