@@ -92,7 +92,7 @@ class Folder implements FileStore {
   remove(file?: string): Promise<void> {
     const deletions = (): Change[] =>
       (file === undefined ? [...this.files.keys()] : [file]).map((one) => [this.files, one, undefined]);
-    return this.#disk.write(this.#process, () => this.#disk.cache.write(deletions(), 'lazy'), false);
+    return this.#disk.write(this.#process, () => this.#disk.cache.write(deletions(), 'synced'), false);
   }
 
   close(): Promise<void> {
