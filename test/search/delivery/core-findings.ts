@@ -57,7 +57,7 @@ export const CORE_FINDINGS = {
     { do: 'update', by: 'Bob', version: 'strict' },
     at('Bob', 'visit'),
   ),
-  'held-up-unreported': found('arrives', { ...OUTDATED, ...killsBob(2) }, at('Ann', 'say', { briefMs: 300 }), EXTRA, {
+  'held-up-unreported': found('arrives', { ...OUTDATED, ...killsBob(3) }, at('Ann', 'say', { briefMs: 300 }), EXTRA, {
     do: 'update',
     by: 'Bob',
     version: 'whole',
