@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { inspect } from 'node:util';
@@ -90,6 +90,22 @@ test.each([
 posixTest('a dir that is a broken symbolic link is called so', async () => {
   symlinkSync(moved, dir);
   await expect(historyIn(dir)).rejects.toThrow(`${dir} is a file or a broken symbolic link`);
+});
+
+test('a node repairs one damaged digit of its identity, and takes another key as it is', async () => {
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  const idAtStart = async (): Promise<string> => {
+    await using node = await createNode({ dir, listen: false });
+    return node.id;
+  };
+  const id = await idAtStart();
+  const file = join(dir, 'identity');
+  const text = readFileSync(file, 'utf8');
+  writeFileSync(file, `${text.slice(0, -2)}${text.at(-2) === '0' ? '1' : '0'}\n`);
+  expect([await idAtStart(), readFileSync(file, 'utf8')]).toEqual([id, text]);
+  writeFileSync(file, `hearsay-identity-1 ${'7'.repeat(64)}\n`);
+  expect(await idAtStart()).not.toBe(id);
+  expect(warn.mock.calls).toEqual([[expect.any(String), { code: 'HEARSAY_DAMAGED_IDENTITY' }]]);
 });
 
 test('a database with files of another user fails with advice', async () => {

@@ -8,6 +8,7 @@ import { makeDirectory } from '../util/mkdir.ts';
 import { open, rename, rm } from '../util/retry-while-held.ts';
 import { syncDirectory } from '../util/sync-directory.ts';
 import { HearsayError } from '../errors.ts';
+import { mendSeed, noteSeed } from './seed-hash.ts';
 
 const sync = promisify(fsync);
 
@@ -28,9 +29,23 @@ export async function readSeed(dir: string, allowGroupAccess?: boolean): Promise
   const text = await readIdentityFile(path, allowGroupAccess);
   if (text === undefined) return undefined;
   const seed = FILE_FORM.exec(text)?.[1];
-  if (seed !== undefined) return Buffer.from(seed, 'hex');
+  if (seed !== undefined) return verified(dir, Buffer.from(seed, 'hex'));
   const message = `${path} is not an identity file, which has one line: "${FILE_TAG}" and 64 hex digits. Restore it from a backup, or move it away to start as a new peer.`;
   throw new HearsayError('HEARSAY_BAD_IDENTITY', { field: 'identity', message, value: 'a file of another form' });
+}
+
+/** Each 32 bytes are a valid seed, so a flipped bit would make the node another peer. */
+async function verified(dir: string, seed: Uint8Array): Promise<Uint8Array> {
+  const mended = await mendSeed(dir, seed);
+  if (mended === undefined) return seed;
+  // The file may be a read-only secret. Then each start mends the seed again.
+  const result = await replaceFile(dir, mended).then(
+    () => 'The file was repaired.',
+    () => 'The file cannot be written, so restore it from a backup.',
+  );
+  const message = `One digit of ${join(dir, FILE_NAME)} was damaged. The node is still the same peer. ${result}`;
+  process.emitWarning(message, { code: 'HEARSAY_DAMAGED_IDENTITY' });
+  return mended;
 }
 
 /**
@@ -38,6 +53,16 @@ export async function readSeed(dir: string, allowGroupAccess?: boolean): Promise
  * @throws HearsayError `HEARSAY_STORE_FAILED`
  */
 export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
+  await replaceFile(dir, seed);
+  await noteSeed(dir, seed);
+  if (await hasEarlierData(dir))
+    process.emitWarning(
+      `${dir} has data, but its file "${FILE_NAME}" was missing. The node is now a new peer, whom its friends and groups do not know. To undo that, stop it and put the original file back.`,
+      { code: 'HEARSAY_NEW_IDENTITY' },
+    );
+}
+
+async function replaceFile(dir: string, seed: Uint8Array): Promise<void> {
   const path = join(dir, FILE_NAME);
   // The seed goes to a temporary file that is then renamed, so that the write is atomic.
   const beside = `${path}.new`;
@@ -60,11 +85,6 @@ export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
       cause,
     });
   }
-  if (await hasEarlierData(dir))
-    process.emitWarning(
-      `${dir} has data, but its file "${FILE_NAME}" was missing. The node is now a new peer, whom its friends and groups do not know. To undo that, stop it and put the original file back.`,
-      { code: 'HEARSAY_NEW_IDENTITY' },
-    );
 }
 
 /** A node opens its database before its identity. By then a reopened LevelDB has a table, and a new one has none. */
