@@ -8,6 +8,7 @@ import { expect, HearsayError } from '../base/errors.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { isDamage, rootCause, storeError } from './database/abstract-level-operations.ts';
+import type { RepairMarker } from './database/database-handle.ts';
 import { openDatabase, type StoreLocation } from './database/open-database.ts';
 import { joined, rescued, wiped, type Finding, type Rescue } from './database/corruption-report.ts';
 import type { JournalFindings } from './journal/journal-span.ts';
@@ -33,6 +34,8 @@ export interface StoreOptions {
    * called with `HEARSAY_STORE_FAILED` when the database starts to reject writes.
    */
   readonly damaged?: (error: HearsayError) => void;
+  /** Set before a repair. The caller clears it. */
+  readonly repairMarker?: RepairMarker | undefined;
 }
 
 /**
@@ -51,11 +54,18 @@ export async function openStore(
 ): Promise<Store> {
   expect(limits.maxSeen <= MAX_SEEN_IDS, 'limits.maxSeen', `to be at most ${MAX_SEEN_IDS}`, limits.maxSeen);
   const load = (): Promise<Loaded> => loadStore(location, limits, now, options);
+  if ('dir' in location && options.repairMarker?.wasSet === true) {
+    const found = 'an earlier start has ended during a repair';
+    const { store, rescue } = await rescueStore(location.dir, found, now(), load);
+    options.damaged?.(rescued({ ...rescue, lost: [...rescue.lost, 'perhaps entries of the files in db/lost'] }));
+    return store;
+  }
   let loaded: Loaded;
   try {
     loaded = await load();
   } catch (error) {
     if (!('dir' in location) || !isDamage(error)) throw error;
+    await options.repairMarker?.set();
     const { store, rescue } = await rescueStore(location.dir, String(error.value), now(), load);
     options.damaged?.(rescued(rescue, error));
     return store;

@@ -5,11 +5,14 @@ import { afterAll, describe, expect, test } from '@jest/globals';
 import { Level } from 'level';
 import type { MemoryLevel } from 'memory-level';
 import { firstValueFrom } from 'rxjs';
+import { nodeLimits } from '../../src/base/limits.ts';
 import { defineMarks, withGossip, type HearsayNode, type NodeEvent } from '../../src/index.ts';
 import { startRelayNode } from '../../src/node/relay-node.ts';
 import { VIEW } from '../../src/store/database/abstract-level-operations.ts';
 import { agentKey, AgentPart, JOURNAL_RANGE } from '../../src/store/database/key-layout.ts';
+import { repairMarkerIn } from '../../src/store/database/repair-marker.ts';
 import { CHECKPOINT_KEY } from '../../src/store/journal/write-behind.ts';
+import { openStore } from '../../src/store/open-store.ts';
 import { befriend, newRemains, TestNetwork, type Remains } from '../support/nodes.ts';
 import { turn, until } from '../support/until.ts';
 
@@ -68,6 +71,22 @@ describe('with its second copy', () => {
     await ann.app.publish('note', 'for Bob');
     await until(() => bob.heard.includes('for Bob'));
     expect(cat.heard).toEqual([]);
+  });
+
+  test('a start that ends after its repair leaves the next one to restore the block, and to report', async () => {
+    const { dir, start, ann: before, cat } = await scene();
+    await before.node.pals.block(cat.node.id);
+    await before.node.close();
+    await spoil(dir, '/blocked/');
+    const store = await openStore({ dir }, nodeLimits(), Date.now, { repairMarker: repairMarkerIn(dir) });
+    // After a kill, the journal is ahead of the second copy.
+    store.writeMeta('filler', new Uint8Array(100_000));
+    await store.close();
+
+    const ann = await start();
+    expect([ann.node.pals.blocked(), ann.events.includes('damaged')]).toEqual([[cat.node.id], true]);
+    await ann.node.close();
+    expect((await start()).events).not.toContain('damaged');
   });
 
   test('a parting, a used invite and a config survive when the database alone goes back', async () => {

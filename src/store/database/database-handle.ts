@@ -52,3 +52,11 @@ export interface RepairedDatabase extends Pick<DatabaseHandle, 'db' | 'release' 
   /** The folder that now holds the lost files, if there are any. */
   readonly kept: string | undefined;
 }
+
+/** Tells the next start that a repair has not ended. */
+export interface RepairMarker {
+  /** Whether an earlier start has left it. */
+  readonly wasSet: boolean;
+  set(): Promise<void>;
+  clear(): Promise<void>;
+}

@@ -24,6 +24,7 @@ import { expectFreeSpace, Reopener } from './reopener.ts';
 
 export { openTrustCopy } from '../trust-file.ts';
 export { recoveryOf } from './reopener.ts';
+export { repairMarkerIn } from './repair-marker.ts';
 
 /** The size of LevelDB's block cache. Our choice: a few full batches, since a running node rarely reads. */
 const CACHE_BYTES: number = 1024 * 1024;
