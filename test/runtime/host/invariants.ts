@@ -19,6 +19,8 @@ interface TurnOfRunner extends Runner {
 }
 
 interface Rumors {
+  /** The log keeps a failed write for its retry. The end of a sync can serve before that. */
+  readonly hasFailed: boolean;
   readonly exchange: Exchange<RelayTerms>;
   readonly phase: string;
   readonly write: string;
@@ -62,13 +64,14 @@ export function checkRunner(runner: TurnOfRunner): void {
 
 const trustChanges = new WeakMap<object, number>();
 
-/** Call it as a turn begins to serve. */
+/** Call it ahead of each `serve`. */
 export function checkRumors({ exchange, ...state }: Rumors): void {
-  const { phase, write, replayUntil, savedHanded, trustChangedAt = replayUntil } = state;
+  const { phase, write, hasFailed, replayUntil, savedHanded, trustChangedAt = replayUntil } = state;
   const { handed, last } = exchange;
   const holds = checker("The agent's log", () => ({ ...state, handed, last }));
   if (phase === 'stopped') return;
-  holds((write !== 'idle') === exchange.parts.log.isWriting, 'the write is idle unless the log has one');
+  const isWriting = exchange.parts.log.isWriting && !hasFailed;
+  holds((write !== 'idle') === isWriting, 'the write is idle unless the log has one under way');
   holds(savedHanded <= handed, 'savedHanded <= handed');
   holds(replayUntil <= trustChangedAt && trustChangedAt <= last, 'replayUntil <= trustChangedAt <= last');
   holds(trustChangedAt >= (trustChanges.get(exchange) ?? 0), 'trustChangedAt never falls');

@@ -436,4 +436,9 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'closeApp', by: 'Ann', device: 1, failWrite: 2 },
     ],
   },
+  'a failed sync ends while a failed write waits for its retry': {
+    seed: 15_500_612,
+    settings: { core: true, noOutbox: true, eventsPerTurn: 2 },
+    steps: [{ do: 'quit', by: 'Bob', atOnce: 40, turnMs: 2_500, othersFailWrite: 2 }],
+  },
 };
