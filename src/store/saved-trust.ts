@@ -11,6 +11,7 @@ import type { CommitBatch } from './commit-batch.ts';
 import type { Journal, Written } from './journal/journal-interface.ts';
 import type { JournalRecord } from './journal/record-format.ts';
 import type { CommitCallback } from './store.ts';
+import type { TrustCopy } from './trust-copy.ts';
 import { nameOf } from './journal/write-behind.ts';
 
 /** The saved values of marks/saved-gossip-config.ts, which the store may not import. */
@@ -22,41 +23,6 @@ export const UNCONFIRMED = '/unconfirmed';
 const LIMITS = ['/blocked/', '/forgotten/', UNCONFIRMED];
 const GRANTS = ['/pal/', '/invite/', '/unblocked/'];
 const CBOR_TRUE = 0xf5;
-
-/** Puts, by `nameOf` their keys. Each value has its checksum. */
-export type TrustEntries = ReadonlyMap<string, Operation>;
-
-/** The trust that a start has found in the database and the journal. */
-export interface LoadedTrust {
-  readonly incarnation: string;
-  readonly entries: TrustEntries;
-  /** The position of the last replayed record that changed each key. */
-  readonly replayedAt: ReadonlyMap<string, number>;
-  /** The journal's end. */
-  readonly end: number;
-  /** Whether no agent has run on this database. */
-  readonly isEmpty: boolean;
-  /** Whether this start has repaired the database or the journal, or set them aside. */
-  readonly wasDamaged: boolean;
-}
-
-export interface TrustRecovery {
-  /** The changes that bring the database back to the copy on disk. */
-  readonly repairs: readonly Operation[];
-  /** Whether trust may be wider than the user left it, in spite of them. */
-  readonly isLost: boolean;
-}
-
-/** The second copy on disk: trust-file.ts. It fails no write, and is then absent rather than stale. */
-export interface TrustCopy {
-  recover(loaded: LoadedTrust): TrustRecovery;
-  /**
-   * Follows the journal, which is synced up to `end`. Calls must not overlap.
-   * @returns `undefined` if there is no sync to wait for
-   */
-  write(changes: readonly Operation[], all: TrustEntries, end: number): Promise<void> | undefined;
-  close(all: TrustEntries, end: number): Promise<void> | undefined;
-}
 
 /** A store that has read its database and replayed its journal. */
 interface LoadedStore {

@@ -25,7 +25,8 @@ import type { Operation } from './database/abstract-level-operations.ts';
 import { CHECKSUM_BYTES, withChecksum, withoutChecksum } from './database/checksum.ts';
 import { encodeRecord, readRecords } from './journal/record-format.ts';
 import { nameOf } from './journal/write-behind.ts';
-import { isConfig, type LoadedTrust, type TrustCopy, type TrustEntries, type TrustRecovery } from './saved-trust.ts';
+import { isConfig } from './saved-trust.ts';
+import type { LoadedTrust, TrustCopy, TrustEntries, TrustRecovery } from './trust-copy.ts';
 import { areSame, recoverTrust, type CopiedTrust } from './trust-recovery.ts';
 
 const FILE_NAME = 'db.trust';

@@ -5,7 +5,8 @@
  */
 import type { Operation } from './database/abstract-level-operations.ts';
 import { nameOf } from './journal/write-behind.ts';
-import { isLimit, type LoadedTrust, type TrustEntries, type TrustRecovery } from './saved-trust.ts';
+import { isLimit } from './saved-trust.ts';
+import type { LoadedTrust, TrustEntries, TrustRecovery } from './trust-copy.ts';
 
 export interface CopiedTrust {
   readonly incarnation: string;

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { put, type Operation } from '../../src/store/database/abstract-level-operations.ts';
 import { agentKey, AgentPart } from '../../src/store/database/key-layout.ts';
 import { nameOf } from '../../src/store/journal/write-behind.ts';
-import type { TrustCopy, TrustRecovery } from '../../src/store/saved-trust.ts';
+import type { TrustCopy, TrustRecovery } from '../../src/store/trust-copy.ts';
 import { openTrustCopy } from '../../src/store/trust-file.ts';
 
 const INCARNATION = 'ab'.repeat(16);

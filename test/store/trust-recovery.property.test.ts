@@ -3,7 +3,8 @@ import fc from 'fast-check';
 import { put, type Operation } from '../../src/store/database/abstract-level-operations.ts';
 import { agentKey, AgentPart } from '../../src/store/database/key-layout.ts';
 import { nameOf } from '../../src/store/journal/write-behind.ts';
-import { isLimit, type LoadedTrust, type TrustEntries } from '../../src/store/saved-trust.ts';
+import { isLimit } from '../../src/store/saved-trust.ts';
+import type { LoadedTrust, TrustEntries } from '../../src/store/trust-copy.ts';
 import { recoverTrust, type CopiedTrust } from '../../src/store/trust-recovery.ts';
 
 const KEYS = [
