@@ -96,6 +96,8 @@ export type Input<Body> =
       readonly body: Body;
       /** The agent has had it, as a proxy or as its author, perhaps in a version that could read it. */
       readonly had?: boolean;
+      /** An earlier run has logged it without forwarding it, and so without its hops. */
+      readonly wasWithheld?: boolean;
     }
   /** A peer asks this node to be the proxy for a rumor. */
   | {
@@ -211,6 +213,8 @@ export type GossipEffect<Body> =
       readonly order: number;
       readonly from: PeerId;
       readonly body: Body;
+      /** The rumor's hops are unknown, and it counts as one that had some left. */
+      readonly mayHaveHops?: true;
     }
   | { readonly type: 'ForgetQuarantined'; readonly id: RumorId }
   /** Saves the config as it was chosen, even where this code forbids a value. */

@@ -71,8 +71,9 @@ export function hostEffect(effect: GossipEffect<Body>, bowl: Bowl): Effect {
     case 'ForgetHeld':
       return forget(HELD_KEYS.of(effect.id));
     case 'SaveQuarantined': {
-      const { id, order, from, body } = effect;
-      return save(QUARANTINE_KEYS.of(id), { order, from, hops: bowl.seen(id)?.hops ?? 0, rumor: bytesOf(body) });
+      const { id, order, from, body, mayHaveHops } = effect;
+      const hops = Math.max(bowl.seen(id)?.hops ?? 0, mayHaveHops ? 1 : 0);
+      return save(QUARANTINE_KEYS.of(id), { order, from, hops, rumor: bytesOf(body) });
     }
     case 'ForgetQuarantined':
       return forget(QUARANTINE_KEYS.of(effect.id));

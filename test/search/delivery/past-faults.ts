@@ -10,6 +10,52 @@ const NOTE_FOR_LABEL: readonly Step[] = [
 ];
 
 export const PAST_FAULTS: Readonly<Record<string, History>> = {
+  'own lines that the journal has dropped are stranded, although a friend acknowledges their empty records': {
+    seed: 15500591,
+    settings: {
+      core: true,
+      noOutbox: true,
+      eventsPerTurn: 2,
+      unsigned: true,
+      addressed: 'lines',
+      maxPayloadWindowBytes: 131072,
+    },
+    steps: [
+      { do: 'say', by: 'Ann', count: 4, bytes: 9000 },
+      { do: 'visit', by: 'Cat', killed: true },
+      { do: 'say', by: 'Ann' },
+      { do: 'visit', by: 'Bob', killed: true },
+      { do: 'say', by: 'Cat', killed: true, burst: 12, count: 14, bytes: 7000 },
+    ],
+  },
+  'the outbox brings a friend who is added again the recent lines of an open app ahead of the new ones': {
+    seed: 15600069,
+    settings: { core: true },
+    steps: [
+      { do: 'say', by: 'Bob' },
+      { do: 'tell', by: 'Cat', whos: 'anybody' },
+      { do: 'part', by: 'Cat', burst: 12 },
+      { do: 'part', by: 'Cat', burst: 12 },
+    ],
+  },
+  'a line that is quarantined only after a kill is reported as not forwarded': {
+    seed: 1,
+    settings: {
+      core: true,
+      noOutbox: true,
+      versionOfBob: 'without',
+      acceptOfBob: 'all',
+      handlerOfBob: 'slow',
+      fault: 'killedAfter',
+      faultAt: 'Bob',
+      faultWrite: 4,
+    },
+    steps: [
+      { do: 'say', by: 'Ann', hasty: true, stays: true, briefMs: 300 },
+      { do: 'say', by: 'Ann', hasty: true, stays: true, extra: true, atOnce: 2, briefMs: 300 },
+      { do: 'update', by: 'Bob', version: 'whole' },
+    ],
+  },
   'under `durable: false`, an author still offers her line after a copy without hops has come back': {
     seed: 10488,
     settings: {
