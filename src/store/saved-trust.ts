@@ -4,6 +4,7 @@
  * which may tell more people. It refills a database that a browser has wiped, and feeds the copy on disk.
  */
 import { assert } from '../base/errors.ts';
+import { UNCONFIRMED } from '../base/unconfirmed-trust.ts';
 import { wipedMarker, type AgentNumbers } from './agent-state-persistence.ts';
 import { put, type Operation } from './database/abstract-level-operations.ts';
 import { agentKey, agentOf, AgentPart, agentPart, isKeyOf, kindOf } from './database/key-layout.ts';
@@ -17,8 +18,6 @@ import { nameOf } from './journal/write-behind.ts';
 /** The saved values of marks/saved-gossip-config.ts, which the store may not import. */
 const CONFIGS = ['/~/gossip/config', '/~/gossip/versions'];
 const PALS = 'pals';
-/** The pals agent's value that is `true` from a loss of trust until `pals.confirm`. */
-export const UNCONFIRMED = '/unconfirmed';
 /** The pals agent's values whose absence widens trust, and those whose absence admits nobody. */
 const LIMITS = ['/blocked/', '/forgotten/', UNCONFIRMED];
 const GRANTS = ['/pal/', '/invite/', '/unblocked/'];

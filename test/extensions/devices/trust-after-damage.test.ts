@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import type { MemoryLevel } from 'memory-level';
 import { put, VIEW } from '../../../src/store/database/abstract-level-operations.ts';
 import { agentKey, AgentPart } from '../../../src/store/database/key-layout.ts';
-import { UNCONFIRMED } from '../../../src/store/saved-trust.ts';
+import { UNCONFIRMED } from '../../../src/base/unconfirmed-trust.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { until } from '../../support/until.ts';
 import { crashed } from '../groups/support/friends.ts';
