@@ -1,11 +1,13 @@
 import { once } from 'node:events';
-import { chmod, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { Level } from 'level';
 import { MemoryLevel } from 'memory-level';
+import { nodeLimits } from '../../src/base/limits.ts';
+import { openStore } from '../../src/store/open-store.ts';
 import {
   createIdentity,
   createNode,
@@ -201,6 +203,16 @@ describe('the directory', () => {
       expect(warn.mock.calls).toEqual([[expect.any(String), { code: 'HEARSAY_NEW_IDENTITY' }]]);
     },
   );
+
+  test('a first start that ended before it had an identity leaves no warning for the next', async () => {
+    const [dir, killed] = [newDir(), newDir()];
+    const store = await openStore({ dir }, nodeLimits(), Date.now);
+    await cp(dir, killed, { recursive: true, filter: async (path) => !(await stat(path)).isSocket() });
+    await store.close();
+    using warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    await start({ dir: killed });
+    expect(warn).not.toHaveBeenCalled();
+  });
 });
 
 describe('a damaged database', () => {

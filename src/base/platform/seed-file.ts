@@ -1,7 +1,7 @@
 /** Stores the seed of a node's Ed25519 identity in the file `identity` of its directory. */
 import { Buffer } from 'node:buffer';
 import { fsync } from 'node:fs';
-import { appendFile, readdir, readFile, type FileHandle } from 'node:fs/promises';
+import { appendFile, readdir, readFile, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { makeDirectory } from '../util/mkdir.ts';
@@ -87,10 +87,14 @@ async function replaceFile(dir: string, seed: Uint8Array): Promise<void> {
   }
 }
 
-/** A node opens its database before its identity. By then a reopened LevelDB has a table, and a new one has none. */
+/**
+ * A node opens its database before its identity. By then a reopened LevelDB has a table, and a new one has none. A
+ * first start that has ended in between has left the journal empty.
+ */
 async function hasEarlierData(dir: string): Promise<boolean> {
   const files = await readdir(join(dir, 'db')).catch(() => []);
-  return files.some((file) => file.endsWith('.ldb'));
+  const journal = await stat(join(dir, 'db', 'journal-0')).catch(() => undefined);
+  return files.some((file) => file.endsWith('.ldb')) && journal?.size !== 0;
 }
 
 /** Adds the files that are new since an earlier release wrote the directory's `.gitignore`. */
