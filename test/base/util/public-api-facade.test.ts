@@ -21,7 +21,7 @@ test('a node, its friends, groups and apps have only what their types name', asy
     'accept addresses close events$ group groups id join links me metrics name nearby$ pals peers reach remains rename run seen seenCount',
   );
   expect(namesOf(node.pals).join(' ')).toBe(
-    'block blocked changes$ forgotten invite leeches lists meet mutuals part people people$ placesLeft receipts redeem targets unblock uninvite waiting',
+    'block blocked changes$ confirmTrust forgotten invite isTrustLost leeches lists meet mutuals part people people$ placesLeft receipts redeem targets unblock uninvite waiting',
   );
   expect(namesOf(await node.run('notes', {})).join(' ')).toBe('changed$ close events$ name peek poke watch');
   const gossiping = await node.run('chat', withGossip({}, { marks: defineMarks({}) }));
