@@ -34,7 +34,7 @@ export interface StoreOptions {
    * called with `HEARSAY_STORE_FAILED` when the database starts to reject writes.
    */
   readonly damaged?: (error: HearsayError) => void;
-  /** Set before a repair. The caller clears it. */
+  /** Set before a repair. The caller finishes and clears it. */
   readonly repairMarker?: RepairMarker | undefined;
 }
 
@@ -54,7 +54,7 @@ export async function openStore(
 ): Promise<Store> {
   expect(limits.maxSeen <= MAX_SEEN_IDS, 'limits.maxSeen', `to be at most ${MAX_SEEN_IDS}`, limits.maxSeen);
   const load = (): Promise<Loaded> => loadStore(location, limits, now, options);
-  if ('dir' in location && options.repairMarker?.wasSet === true) {
+  if ('dir' in location && (await options.repairMarker?.read()) === 'unfinished') {
     const found = 'an earlier start has ended during a repair';
     const { store, rescue } = await rescueStore(location.dir, found, now(), load);
     options.damaged?.(rescued({ ...rescue, lost: [...rescue.lost, 'perhaps entries of the files in db/lost'] }));

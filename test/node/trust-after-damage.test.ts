@@ -19,6 +19,8 @@ import { turn, until } from '../support/until.ts';
 const root = mkdtempSync(join(tmpdir(), 'trust-after-damage-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
+type Restartable = HearsayNode & { readonly remains: Remains };
+
 const marks = defineMarks({ note: String });
 
 async function run(node: HearsayNode) {
@@ -85,6 +87,23 @@ describe('with its second copy', () => {
 
     const ann = await start();
     expect([ann.node.pals.blocked(), ann.events.includes('damaged')]).toEqual([[cat.node.id], true]);
+    await ann.node.close();
+    expect((await start()).events).not.toContain('damaged');
+  });
+
+  test('a start that fails after its repair leaves the report to the next one', async () => {
+    const { network, dir, start, ann: before, bob, cat } = await scene();
+    await before.node.pals.block(cat.node.id);
+    await before.node.close();
+    await spoil(dir, '/blocked/');
+    const taken = { identity: newRemains('ann').identity, listen: (bob.node as Restartable).remains.listen };
+    await expect(network.node('ann', { dir }, taken as Remains)).rejects.toThrow();
+
+    const ann = await start();
+    expect([ann.events.filter((type) => type === 'damaged'), ann.node.pals.isTrustLost()]).toEqual([
+      ['damaged'],
+      false,
+    ]);
     await ann.node.close();
     expect((await start()).events).not.toContain('damaged');
   });

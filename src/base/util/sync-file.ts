@@ -11,7 +11,7 @@ export async function syncFile(path: string): Promise<void> {
 }
 
 /** Writes a file, and syncs its content and its name. */
-export async function writeSynced(path: string, text: string): Promise<void> {
-  await writeFile(path, text, { flush: true });
+export async function writeSynced(path: string, content: string | Uint8Array): Promise<void> {
+  await writeFile(path, content, { flush: true });
   await syncDirectoryAsync(dirname(path));
 }

@@ -4,7 +4,7 @@
  */
 import type { Journal } from '../journal/journal-interface.ts';
 import type { Database } from './abstract-level-operations.ts';
-import type { Finding } from './corruption-report.ts';
+import type { Finding, Rescue } from './corruption-report.ts';
 
 /**
  * Makes a failed database writable again, or rejects with the reason. A browser may close its database at any time, and
@@ -53,10 +53,11 @@ export interface RepairedDatabase extends Pick<DatabaseHandle, 'db' | 'release' 
   readonly kept: string | undefined;
 }
 
-/** Tells the next start that a repair has not ended. */
+/** Tells the next start that a repair has not ended, or that nobody has got its report. */
 export interface RepairMarker {
-  /** Whether an earlier start has left it. */
-  readonly wasSet: boolean;
+  /** What an earlier start has left. */
+  read(): Promise<Rescue | 'unfinished' | undefined>;
   set(): Promise<void>;
-  clear(): Promise<void>;
+  finish(rescue: Rescue): Promise<void>;
+  clear(): void;
 }

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { Buffer } from '#platform';
 import { withChecksum, withoutChecksum } from './checksum.ts';
 
-type NoteName = 'header-copy' | 'closed-log';
+type NoteName = 'header-copy' | 'closed-log' | 'repairing';
 
 export async function readNote(folder: string, name: NoteName): Promise<Buffer | undefined> {
   const stored = await readFile(join(folder, name)).catch(() => undefined);
