@@ -290,7 +290,7 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     ann.events.length = 0;
     await ann.start({ durable: false });
     await bob.start();
-    expect([await settled(scene), ann.told('stranded')]).toEqual([[[], []], []]);
+    expect([await settled(scene), ann.told('stranded')]).toEqual([[['hello'], ['hello']], []]);
     await ann.close();
     await ann.start({ durable: true });
     expect(await settled(scene)).toEqual([['hello'], ['hello']]);
