@@ -16,7 +16,7 @@ const SHOWS = {
   'topic-counter': 'Counts in a topic, and prints the numbers of others.',
   'bridge-one-way': 'A bridge filters and maps the messages of one topic into another.',
   'bridge-both-ways': 'Two bridges make a loop, and each message still arrives once.',
-  'behind-a-relay': 'A libp2p relay joins two nodes that nobody can dial. Needs Node 22.',
+  'behind-a-relay': 'A libp2p relay joins two nodes that nobody can dial.',
 };
 
 const [name] = argv.splice(2, 1);

@@ -1,7 +1,7 @@
 // Prints the lines of TypeScript in `src`, with comments and blank lines, for the core and for each extension.
 import { readdirSync, readFileSync } from 'node:fs';
 import { sep } from 'node:path';
-import { PARTS, partOfPath } from '../test/support/compiled-parts.js';
+import { PARTS, partOfPath } from '../test/support/parts.ts';
 
 const root = new URL('..', import.meta.url);
 const paths = readdirSync(new URL('src', root), { recursive: true })

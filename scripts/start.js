@@ -14,7 +14,7 @@ const command = build({
   bundle: true,
   packages: 'external',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   format: 'esm',
   sourcemap: true,
   logLevel: 'error',

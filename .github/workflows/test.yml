@@ -19,7 +19,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 'lts/*'
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm run check
@@ -29,10 +29,8 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: ['lts/*']
+        node: ['26']
         include:
-          - { os: ubuntu-latest, node: '20' }
-          - { os: ubuntu-latest, node: '22' }
           - { os: ubuntu-latest, node: latest }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30

@@ -85,7 +85,7 @@ async function bundle(/** @type {string} */ root, /** @type {string} */ scratch)
     bundle: true,
     packages: 'external',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     logLevel: 'error',
   });

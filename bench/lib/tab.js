@@ -1,10 +1,8 @@
 /** A Chromium tab with an empty profile, which runs one bundled script. */
 import { createServer } from 'node:http';
 import { resolve } from 'node:path';
-import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import makeRunFolder from '../../test/support/run-folder.js';
 import { children, treeCpuMs, treePeakMib } from './machine.js';
 
 /** @import { Browser } from '../../test/browser/chromium.ts' */
@@ -26,13 +24,11 @@ async function driver() {
     bundle: true,
     packages: 'external',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     outfile: path,
     logLevel: 'error',
   });
-  // The folder holds the unpacked browser, which all tabs of a run share.
-  if (process.env['HEARSAY_RUN_FOLDER'] === undefined) makeRunFolder();
   const { findChromium, openBrowser } = await import(path);
   return { chromium: await findChromium(), openBrowser };
 }

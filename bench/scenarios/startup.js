@@ -35,9 +35,7 @@ export const scenario = {
 
 /** @param {readonly string[]} packages */
 async function importMs(packages) {
-  const polyfill = new URL('../systems/libp2p/with-resolvers.js', import.meta.url).href;
   const code = `
-    await import(${JSON.stringify(polyfill)});
     const before = performance.now();
     await Promise.all(${JSON.stringify(packages)}.map((name) => import(name)));
     console.log(performance.now() - before);`;

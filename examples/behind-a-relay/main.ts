@@ -1,5 +1,5 @@
 /**
- * Ann's computer cannot be dialled. Her libp2p node waits at a relay, and Bob joins her there. Needs Node 22.
+ * Ann's computer cannot be dialled. Her libp2p node waits at a relay, and Bob joins her there.
  * Everything runs in one process here. In real life the relay is any libp2p node that serves as one.
  */
 import { join } from 'node:path';

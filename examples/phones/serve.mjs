@@ -46,7 +46,7 @@ async function startRelay() {
     bundle: true,
     packages: 'external',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     logLevel: 'error',
   });

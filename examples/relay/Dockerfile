@@ -1,4 +1,4 @@
-FROM node:24-slim
+FROM node:26-slim
 WORKDIR /app
 COPY hearsay-*.tgz ./
 RUN npm install --ignore-scripts ./hearsay-*.tgz pg@8 web-push@4

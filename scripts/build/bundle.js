@@ -88,7 +88,7 @@ export async function bundle(home = root) {
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     // Less to parse. Names and line breaks stay, for stack traces.
     minifySyntax: true,
     // No app ever sees our zod, which is a hundred files, or the fallback cipher, which few will run.

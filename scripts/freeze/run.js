@@ -17,7 +17,7 @@ await build({
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'es2023',
+  target: 'node26',
   packages: 'external',
 });
 await import(bundle.href);

@@ -24,9 +24,6 @@ const npm = (...args) =>
 
 /** Each in a project of its own, since every package `node` wants the same name. */
 const RUNTIMES = [
-  ['Node 20', 'node@20', 'node'],
-  ['Node 22', 'node@22', 'node'],
-  ['Node 24', 'node@24', 'node'],
   ['Node 26', 'node@26', 'node'],
   ['Bun', 'bun', 'bun'],
   ['Deno', 'deno', 'deno', 'run', '-A'],

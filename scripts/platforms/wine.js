@@ -42,7 +42,7 @@ function install(home) {
     '-c',
     'conda-forge',
     '--no-deps',
-    'nodejs=22',
+    'nodejs=26',
   ]);
   return join(home, 'node.exe');
 }

@@ -1,4 +1,4 @@
-/** Half-precision floats (IEEE 754 binary16), which Node 20 does not support. Sans-I/O. */
+/** Half-precision floats (IEEE 754 binary16), which the oldest supported browsers lack. Sans-I/O. */
 
 const scratch = new DataView(new ArrayBuffer(4));
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isPeerId, isRumorId, uncheckedRumorId, readHex } from '../../src/base/ids.ts';
 
 const HEX_64 = /^[0-9a-f]{64}$/;
@@ -22,8 +22,8 @@ describe.each([
     ]).toEqual([true, true, false, false, false, false, false, false]);
   });
 
-  test(`${name} finds any other character, in any place`, () => {
-    fc.assert(
+  test(`${name} finds any other character, in any place`, async () => {
+    await fc.assert(
       fc.property(
         fc.nat(63),
         fc.integer({ min: 0, max: 0xffff }),

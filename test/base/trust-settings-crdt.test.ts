@@ -1,6 +1,6 @@
 /** The CRDT of trust settings. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mergeRegisters, nextVersion, type Register, type Registers } from '../../src/base/trust-settings-crdt.ts';
 import { configPermissiveness } from '../../src/marks/saved-gossip-config.ts';
 
@@ -18,10 +18,10 @@ test.each<[string, Register, Register, unknown]>([
   expect(merge({ x: y }, { x })).toEqual(merge({ x }, { x: y }));
 });
 
-test('devices that write and merge in any order agree once they have exchanged all that they have', () => {
+test('devices that write and merge in any order agree once they have exchanged all that they have', async () => {
   const device = fc.nat(2);
   const step = fc.tuple(device, fc.oneof(device, fc.constantFrom('anybody', 'pals', 'targets', 'mutuals')));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const all: Registers[] = [{}, {}, {}];
       for (const [at, what] of steps)

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AgentEvent } from '../../src/base/agent.ts';
 import { UnreadBuffer } from '../../src/base/unread-buffer.ts';
 
@@ -19,7 +19,7 @@ function bufferOf(maxUnread: number) {
   return { buffer, events, blocked };
 }
 
-test('each message is taken, counted in one event, or at risk', () => {
+test('each message is taken, counted in one event, or at risk', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'add', 'add', 'release', 'block'), fc.constantFrom('a', 'b', 'c'));
   const property = fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
     const { buffer, events, blocked } = bufferOf(3);
@@ -35,7 +35,7 @@ test('each message is taken, counted in one event, or at risk', () => {
     buffer.end();
     expect([settled(), buffer.atRisk]).toEqual([added, 0]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('the end hands back the messages by mark, and counts the overflow with the oldest', () => {

@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { WebSocket } from 'ws';
-import { once } from '../support/once.ts';
 import { openWebKit, WEBKIT } from './webkit.ts';
 
 /** A program that starts on this machine. */
@@ -107,25 +106,18 @@ const INSTALLED = [
   'google-chrome-stable',
   '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
 ];
-/** Unpacks the browser to the temporary directory. */
-const UNPACK = "import chromium from '@sparticuz/chromium'; await chromium.executablePath();";
+/** Starts faster than a whole browser, and cannot use the screen. */
+const HEADLESS_SHELL = 'chromium-headless-shell';
 
 /**
- * The Chromium of the package `@sparticuz/chromium`, which is for Linux, or an installed one; `undefined` if neither
- * starts.
- * @param hasWindow for the screen, which the one of the package cannot use
+ * An installed Chromium, or `undefined` if none starts.
+ * @param hasWindow for the screen
  */
 export async function findChromium(hasWindow: boolean = false): Promise<Chromium | undefined> {
-  if (process.env['HEARSAY_BROWSER'] === 'webkit') return { path: WEBKIT, env: process.env, hasWindow: true };
-  const dir = await once('chromium', async (folder) => {
-    // With this variable, the package unpacks the libraries that a machine without a desktop lacks.
-    const env = { ...process.env, TMPDIR: folder, AWS_EXECUTION_ENV: 'AWS_Lambda_nodejs22.x' };
-    await run(process.execPath, ['--input-type=module', '-e', UNPACK], { env }).catch(() => undefined);
-  });
-  const env = { ...process.env, LD_LIBRARY_PATH: join(dir, 'al2023', 'lib'), FONTCONFIG_PATH: join(dir, 'fonts') };
-  const unpacked = join(dir, 'chromium');
-  if (!hasWindow && (await starts(unpacked, env))) return { path: unpacked, env, hasWindow };
-  for (const path of INSTALLED) if (await starts(path, process.env)) return { path, env: process.env, hasWindow };
+  const { env } = process;
+  if (env['HEARSAY_BROWSER'] === 'webkit') return { path: WEBKIT, env, hasWindow: true };
+  for (const path of hasWindow ? INSTALLED : [HEADLESS_SHELL, ...INSTALLED])
+    if (await starts(path, env)) return { path, env, hasWindow };
   return undefined;
 }
 

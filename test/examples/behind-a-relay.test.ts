@@ -1,5 +1,4 @@
 import { expect, test } from '@jest/globals';
-import '../fixtures/with-resolvers.ts';
 import '../integrations/libp2p/timers.ts';
 import { main } from '../../examples/behind-a-relay/main.ts';
 

@@ -1,5 +1,5 @@
 /** Random values that a payload can hold. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { character } from '../support/character.ts';
 
 const float = fc.oneof(

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import { signAs } from '../../src/base/agent-ed25519-signatures.ts';
 import type { Sign } from '../../src/base/agent.ts';
@@ -322,9 +322,9 @@ describe('marks.decode', () => {
     expect(marks.decode(mark, payload)).toEqual(verdict);
   });
 
-  test('encoded data are valid at the receiver', () => {
+  test('encoded data are valid at the receiver', async () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 10 }).filter((what) => what.length <= 10);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), text, (when, what) => {
         expect(marks.decode('rumor', marks.encode('rumor', { when, what }, 1000))).toEqual({
           verdict: 'valid',
@@ -334,13 +334,13 @@ describe('marks.decode', () => {
     );
   });
 
-  test('decode never throws, whatever the mark and the bytes', () => {
+  test('decode never throws, whatever the mark and the bytes', async () => {
     const mark = fc.oneof(
       fc.constantFrom(...marks.names, 'gossip-x', 'toString', ''),
       fc.string(),
       fc.string({ unit: character }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(mark, fc.uint8Array({ maxLength: 40 }), (name, payload) =>
         ['valid', 'unknown', 'invalid'].includes(marks.decode(name, payload).verdict),
       ),

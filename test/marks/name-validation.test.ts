@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isPersonName } from '../../src/marks/name-validation.ts';
 import { v1NameOf } from '../../src/marks/v1-name.ts';
 import { character } from '../support/character.ts';
@@ -39,8 +39,8 @@ describe('people', () => {
     expect(isPersonName(name)).toBe(false);
   });
 
-  test('can go on with every name that the first version takes', () => {
-    fc.assert(
+  test('can go on with every name that the first version takes', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: character, maxLength: 9 }), (name) => !isNameForFirst(name) || isPersonName(name)),
     );
   });
@@ -68,9 +68,9 @@ describe('the plain form of a name', () => {
     expect(unknown).toEqual([]);
   });
 
-  test('is a name for the first version, whatever the name', () => {
+  test('is a name for the first version, whatever the name', async () => {
     const names = fc.string({ unit: character, minLength: 1, maxLength: 20 }).filter(isPersonName);
-    fc.assert(
+    await fc.assert(
       fc.property(names, (name) => {
         const plain = v1NameOf(name, 'ab12');
         return isNameForFirst(plain) && v1NameOf(plain, 'ab12') === plain;

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import { checkToSend } from '../../src/marks/strip-undeclared-fields.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
@@ -62,8 +62,8 @@ const { any } = fc.letrec<{ any: Case }>((tie) => ({
   ),
 }));
 
-test('no generated schema sends a field that it drops, and receivers make the same of what is sent', () => {
-  fc.assert(
+test('no generated schema sends a field that it drops, and receivers make the same of what is sent', async () => {
+  await fc.assert(
     fc.property(any, ({ schema, data }) => {
       const checked = checkToSend(schema, data);
       if (!checked.ok) throw new Error(checked.reason);

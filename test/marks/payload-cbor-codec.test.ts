@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { decode as cborgDecode, encode as cborgEncode, rfc8949EncodeOptions } from 'cborg';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.ts';
 import { copyData, dataIn, decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { plain } from './arbitraries.ts';
@@ -88,8 +88,8 @@ describe('encodePayload and decodePayload', () => {
     expect(decodePayload(unhex(bytes))).toEqual({ ok: true, value });
   });
 
-  test('decoding an encoded value gives the value, and encoding that gives the same bytes', () => {
-    fc.assert(
+  test('decoding an encoded value gives the value, and encoding that gives the same bytes', async () => {
+    await fc.assert(
       fc.property(plain, (value) => {
         const bytes = encodePayload(value);
         const decoded = decodePayload(bytes);
@@ -101,8 +101,8 @@ describe('encodePayload and decodePayload', () => {
     );
   });
 
-  test('a copy of data is what others get, and later changes do not reach it', () => {
-    fc.assert(fc.property(plain, (value) => expect(copyData(value)).toEqual(dataIn(encodePayload(value)))));
+  test('a copy of data is what others get, and later changes do not reach it', async () => {
+    await fc.assert(fc.property(plain, (value) => expect(copyData(value)).toEqual(dataIn(encodePayload(value)))));
     const data = { list: [{ bytes: Uint8Array.of(1) }], left: undefined };
     const copy = copyData(data);
     data.list[0]!.bytes[0] = 2;
@@ -114,8 +114,8 @@ describe('encodePayload and decodePayload', () => {
     expect(hex(encodePayload({ b: 1, a: { d: 2, c: 3 } }))).toBe(hex(encodePayload({ a: { c: 3, d: 2 }, b: 1 })));
   });
 
-  test('cborg encodes to the same bytes and decodes to the same values, except for its bugs', () => {
-    fc.assert(
+  test('cborg encodes to the same bytes and decodes to the same values, except for its bugs', async () => {
+    await fc.assert(
       fc.property(plain, (value) => {
         fc.pre(!isCborgBug(value));
         const bytes = encodePayload(value);

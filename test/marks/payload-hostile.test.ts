@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { plain } from './arbitraries.ts';
 
@@ -181,11 +181,11 @@ describe('any bytes', () => {
     return !decoded.ok || hex(encodePayload(decoded.value)) === hex(bytes);
   }
 
-  test('random bytes are refused, or are the one encoding of a value', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), holds), { numRuns: 5000 });
+  test('random bytes are refused, or are the one encoding of a value', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), holds), { numRuns: 5000 });
   });
 
-  test('random heads of containers, keys and floats are refused, or are the one encoding of a value', () => {
+  test('random heads of containers, keys and floats are refused, or are the one encoding of a value', async () => {
     const likely = fc.constantFrom(
       0x00,
       0x18,
@@ -205,7 +205,7 @@ describe('any bytes', () => {
       0xfb,
       0x7e,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(likely, { maxLength: 24 }), (bytes) => holds(Uint8Array.from(bytes))),
       { numRuns: 5000 },
     );
@@ -218,9 +218,9 @@ describe('any bytes', () => {
     }
   });
 
-  test('random singles and doubles are refused, or are the one encoding of their value', () => {
+  test('random singles and doubles are refused, or are the one encoding of their value', async () => {
     const floats = fc.tuple(fc.constantFrom(0xfa, 0xfb), fc.uint8Array({ minLength: 8, maxLength: 8 }), fc.nat(7));
-    fc.assert(
+    await fc.assert(
       fc.property(floats, ([first, bits, zeros]) => {
         const width = first === 0xfa ? 4 : 8;
         // Floats with trailing zeros may have a shorter form.
@@ -230,8 +230,8 @@ describe('any bytes', () => {
     );
   });
 
-  test('a payload with a byte changed, removed or added is refused, or is the one encoding of another value', () => {
-    fc.assert(
+  test('a payload with a byte changed, removed or added is refused, or is the one encoding of another value', async () => {
+    await fc.assert(
       fc.property(plain, fc.nat(), fc.nat(255), (value, at, byte) => {
         const bytes = encodePayload(value);
         const i = at % bytes.length;

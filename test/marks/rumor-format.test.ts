@@ -12,9 +12,9 @@ describe('the bytes of a rumor', () => {
     expect(encodeRumor('say', Uint8Array.of(0x18, 0x2a)).bytes).toEqual(hex('00 03 736179 182a'));
   });
 
-  test('a rumor is read back as it was built', () => {
+  test('a rumor is read back as it was built', async () => {
     const mark = fc.string({ minLength: 1, maxLength: 16, unit: 'grapheme' }).filter((text) => isMark(text));
-    fc.assert(
+    await fc.assert(
       fc.property(mark, fc.uint8Array({ maxLength: MAX }), fc.integer({ min: 0, max: 255 }), (name, payload, hops) => {
         const { bytes } = encodeRumor(name, payload);
         expect(parseRumor(bytes, MAX)).toEqual({ bytes, kind: 0, mark: name, payload });
@@ -56,8 +56,8 @@ describe('the bytes of a rumor', () => {
     expect(parseRumor(hex('00 04 efbbbf61'), MAX)).toMatchObject({ mark: '\uFEFFa' });
   });
 
-  test('no bytes make the parser throw', () => {
-    fc.assert(
+  test('no bytes make the parser throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         const parsed = parseRumor(bytes, 10);
         return typeof parsed === 'string' || parsed.bytes === bytes;

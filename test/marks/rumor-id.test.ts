@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isMark, isName } from '../../src/marks/name-validation.ts';
 import { rumorId } from '../../src/marks/rumor-format.ts';
 
@@ -30,11 +30,11 @@ describe('rumorId', () => {
   );
 
   // test/rules.md#same-data
-  test('an id is the SHA-256 of tag, u8 length, topic, u8 length, mark, payload', () => {
+  test('an id is the SHA-256 of tag, u8 length, topic, u8 length, mark, payload', async () => {
     const name = fc
       .string({ unit: 'grapheme', minLength: 1, maxLength: 16 })
       .filter((text) => Buffer.byteLength(text) <= 64);
-    fc.assert(
+    await fc.assert(
       fc.property(name, name, fc.uint8Array({ maxLength: 200 }), (topic, mark, payload) => {
         const hash = createHash('sha256').update('hearsay/1 datum');
         for (const text of [topic, mark]) hash.update(Uint8Array.of(Buffer.byteLength(text))).update(text, 'utf8');

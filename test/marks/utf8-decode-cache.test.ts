@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Utf8DecodeCache } from '../../src/marks/utf8-decode-cache.ts';
 
 const encoder = new TextEncoder();
@@ -58,8 +58,8 @@ describe('KnownTexts', () => {
     expect([texts.read(bytes, 0, 2), read(texts, 'ab')]).toEqual(['cd', 'ab']);
   });
 
-  test('the cache always gives the same text as the decoder', () => {
-    fc.assert(
+  test('the cache always gives the same text as the decoder', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.string({ unit: fc.constantFrom('a', 'b', 'é'), maxLength: 4 }), { maxLength: 100 }),
         (names) => {

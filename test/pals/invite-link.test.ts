@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { createInvite, parseInvite } from '../../src/pals/invite-link.ts';
@@ -143,9 +143,9 @@ describe('invites', () => {
   test('an error does not show the link', () =>
     expect(fault(() => parseInvite(`${link}x`, NOW)).message).not.toContain(link.slice(21, 60)));
 
-  test('an invite with any character changed is refused', () => {
+  test('an invite with any character changed is refused', async () => {
     const at = link.indexOf('&i=') + 3;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: at, max: link.length - 1 }),
         fc.constantFrom(...'ABCXYZabcxyz0189-_'),
@@ -161,8 +161,8 @@ describe('invites', () => {
     );
   });
 
-  test('whatever is pasted, parseInvite throws a HearsayError', () => {
-    fc.assert(
+  test('whatever is pasted, parseInvite throws a HearsayError', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.string(),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fact, poke, refuse, save, wait, watch, type Bowl, type Effect } from '../../src/base/agent.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
@@ -199,7 +199,7 @@ describe('pokes of peers', () => {
     expect(make().onPoke({ mark: 'else', data: 1 }, bowl(BOB))).toEqual([refuse('not-open')]);
   });
 
-  test('no poke makes the agent throw, and a refusal has no other effects', () => {
+  test('no poke makes the agent throw, and a refusal has no other effects', async () => {
     const agent = make();
     const context = bowl(BOB);
     const data = fc.oneof(
@@ -211,7 +211,7 @@ describe('pokes of peers', () => {
       }),
       fc.record({ token: fc.uint8Array({ minLength: 16, maxLength: 16 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom('pals-gesture', 'pals-hello', 'pals-redeem', 'pals-command', ''),
         data,

@@ -10,7 +10,7 @@ type Choices<Name extends string> = Readonly<Record<Name, (file: TestFile) => bo
 
 const load = (name: string): Promise<unknown> => import(new URL(`../support/${name}`, import.meta.url).href);
 const { PHASES, testFilesIn } = (await load('tiers.js')) as {
-  PHASES: Choices<'default' | 'simulations' | 'real-time' | 'second-node'>;
+  PHASES: Choices<'default' | 'simulations' | 'real-time'>;
   testFilesIn: (root: string) => readonly TestFile[];
 };
 const { PARTS } = (await load('core-tests.js')) as { PARTS: Choices<'core' | 'rest' | 'nightly'> };

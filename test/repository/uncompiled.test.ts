@@ -1,6 +1,6 @@
 /**
  * Runs programs of the docs as Node gets them from a reader. A compiler would lower `await using`, and so hide what the
- * engine refuses. The phase `second-node` runs this file on Node 24.
+ * engine refuses.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,14 +11,11 @@ import { builtFile, spawnModule } from '../support/child.ts';
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-uncompiled-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-const HAS_USING = Number.parseInt(process.versions.node) >= 24;
-
-test('the program of the reference of topics runs as it stands, or with `close` on a Node without `using`', async () => {
+test('the program of the reference of topics runs as it stands', async () => {
   const page = readFileSync(new URL('../../docs/reference/topics.md', import.meta.url), 'utf8');
   const [, code = ''] = /^```ts\n(.*?)^```/ms.exec(page) ?? [];
   expect(code).toContain('await using ann = await createNode');
-  const closing = `${code.replaceAll('await using', 'const')}await bob.close();\nawait ann.close();`;
-  writeFileSync(builtFile('topics.js'), HAS_USING ? code : closing);
+  writeFileSync(builtFile('topics.js'), code);
   const program = spawnModule('topics.js', [], dir);
   expect([await program.ended, program.errors, program.output]).toEqual([
     { code: 0, signal: null },

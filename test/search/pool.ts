@@ -140,7 +140,7 @@ export class Pool<In extends { readonly seed: number } = Job, Out extends object
       bundle: true,
       external: UNUSED,
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       format: 'esm',
       banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
       logLevel: 'silent',

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { put, type Operation } from '../../src/store/database/abstract-level-operations.ts';
 import { agentKey, AgentPart } from '../../src/store/database/key-layout.ts';
 import { nameOf } from '../../src/store/journal/write-behind.ts';
@@ -58,7 +58,7 @@ const plain = (all: readonly Operation[]): string[] =>
 
 test('the file returns the entries that any commits have left', async () => {
   await fc.assert(
-    fc.asyncProperty(commits, async (all) => {
+    fc.property(commits, async (all) => {
       const entries = await write(all);
       const { repairs, isLost } = (await open()).recovery;
       expect([plain(repairs), isLost]).toEqual([plain(entries), false]);
@@ -68,7 +68,7 @@ test('the file returns the entries that any commits have left', async () => {
 
 test('a file with any flipped bit counts as missing', async () => {
   await fc.assert(
-    fc.asyncProperty(commits, fc.nat(), async (all, any) => {
+    fc.property(commits, fc.nat(), async (all, any) => {
       await write(all);
       const bytes = readFileSync(path);
       const at = (any >> 3) % bytes.length;
@@ -90,7 +90,7 @@ test('a file that is cut at any length counts as missing, and never as an earlie
 
 test('arbitrary bytes count as a missing file', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 200, size: 'max' }), async (bytes) => {
+    fc.property(fc.uint8Array({ maxLength: 200, size: 'max' }), async (bytes) => {
       writeFileSync(path, bytes);
       expect((await open()).recovery).toEqual(LOST);
     }),

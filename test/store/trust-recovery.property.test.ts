@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { put, type Operation } from '../../src/store/database/abstract-level-operations.ts';
 import { agentKey, AgentPart } from '../../src/store/database/key-layout.ts';
 import { nameOf } from '../../src/store/journal/write-behind.ts';
@@ -47,24 +47,24 @@ const limitsOf = (all: TrustEntries): string[] => [...all].flatMap(([name, { key
 const grantsOf = (all: TrustEntries): TrustEntries => new Map([...all].filter(([, { key }]) => !isLimit(key)));
 
 describe('the recovery of trust', () => {
-  test('deletes no block and no config', () => {
-    fc.assert(
+  test('deletes no block and no config', async () => {
+    await fc.assert(
       fc.property(loaded, copied, (found, copy) =>
         recoverTrust(found, copy).repairs.every(({ type, key }) => type === 'put' || !isLimit(key)),
       ),
     );
   });
 
-  test('without a copy, changes nothing, and takes trust for lost exactly after damage', () => {
-    fc.assert(
+  test('without a copy, changes nothing, and takes trust for lost exactly after damage', async () => {
+    await fc.assert(
       fc.property(loaded, (found) => {
         expect(recoverTrust(found, undefined)).toEqual({ repairs: [], isLost: found.wasDamaged });
       }),
     );
   });
 
-  test('brings a database that is not ahead of the copy back to it, and lets the node go on', () => {
-    fc.assert(
+  test('brings a database that is not ahead of the copy back to it, and lets the node go on', async () => {
+    await fc.assert(
       fc.property(loaded, copied, (any, copy) => {
         const found = { ...any, incarnation: copy.incarnation, end: Math.min(any.end, END), replayedAt: new Map() };
         const { repairs, isLost } = recoverTrust(found, copy);
@@ -76,8 +76,8 @@ describe('the recovery of trust', () => {
     );
   });
 
-  test('leaves a sound database alone that is ahead of the copy, as after a release without the copy', () => {
-    fc.assert(
+  test('leaves a sound database alone that is ahead of the copy, as after a release without the copy', async () => {
+    await fc.assert(
       fc.property(loaded, copied, (any, copy) => {
         const found = { ...any, incarnation: copy.incarnation, end: END + 1, wasDamaged: false };
         expect(recoverTrust(found, copy)).toEqual({ repairs: [], isLost: false });
@@ -85,8 +85,8 @@ describe('the recovery of trust', () => {
     );
   });
 
-  test('takes trust for lost if a database is damaged that has changed since the copy was closed', () => {
-    fc.assert(
+  test('takes trust for lost if a database is damaged that has changed since the copy was closed', async () => {
+    await fc.assert(
       fc.property(loaded, copied, (any, copy) => {
         const found = { ...any, incarnation: copy.incarnation, end: END + 1, wasDamaged: true };
         const { repairs, isLost } = recoverTrust(found, { ...copy, isClosed: true });
@@ -95,8 +95,8 @@ describe('the recovery of trust', () => {
     );
   });
 
-  test('undoes no change that the journal has after the end of the copy', () => {
-    fc.assert(
+  test('undoes no change that the journal has after the end of the copy', async () => {
+    await fc.assert(
       fc.property(loaded, copied, (any, copy) => {
         const { repairs } = recoverTrust({ ...any, incarnation: copy.incarnation }, copy);
         return repairs.every(({ key }) => (any.replayedAt.get(nameOf(key)) ?? 0) < END);
@@ -104,8 +104,8 @@ describe('the recovery of trust', () => {
     );
   });
 
-  test('gives a new database all blocks and configs, and no friend and no invite', () => {
-    fc.assert(
+  test('gives a new database all blocks and configs, and no friend and no invite', async () => {
+    await fc.assert(
       fc.property(loaded, copied, (any, copy) => {
         const after = repaired(any.entries, recoverTrust({ ...any, incarnation: 'second' }, copy).repairs);
         expect(limitsOf(after)).toEqual(expect.arrayContaining(limitsOf(copy.entries)));

@@ -2,7 +2,7 @@
  * Starts child processes, for tests of kills, locks, real peers and examples.
  *
  * A fixture is a module such as test/store/fixtures/hold.ts. It can import anything from src/, and talks to its test
- * through parent.ts. Node 20 cannot run TypeScript, so everything is transpiled, once in a run. After the tests of a
+ * through parent.ts. Everything is transpiled once in a run, since Node would strip the types anew in each process. After the tests of a
  * file, running processes are killed.
  *
  * `NODE_OPTIONS=--enable-source-maps npm test -- …` shows the lines of the sources in their errors. It costs each
@@ -187,7 +187,7 @@ async function transpileInto(out: string): Promise<void> {
     entryPoints,
     outbase: ROOT,
     outdir: out,
-    target: 'es2023',
+    target: 'node26',
     sourcemap: 'inline',
     write: false,
   });

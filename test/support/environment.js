@@ -9,7 +9,7 @@ import { ModuleMocker } from 'jest-mock';
 import { installCommonGlobals } from 'jest-util';
 import { startTiming } from './file-times.js';
 
-/** From Node 25 on, reading them prints a warning. */
+/** Reading them prints a warning. */
 const LEFT_OUT = ['localStorage', 'sessionStorage'];
 
 /** A new realm with Node's globals. */

@@ -10,38 +10,7 @@ const KEPT = [`${sep}src${sep}`, `${sep}node_modules${sep}`];
 /** Has a state for each test file. */
 const CIRCUS = `${sep}jest-circus${sep}`;
 
-/**
- * Tells Jest which test is running, since no two tests of a file run at the same time. Jest would make a real
- * `AsyncLocalStorage` for each file, and before Node 24 each of them slows every promise of the worker.
- */
-class OneAtATime {
-  #store;
-
-  getStore() {
-    return this.#store;
-  }
-
-  run(store, work, ...given) {
-    const before = this.#store;
-    const end = () => void (this.#store = before);
-    this.#store = store;
-    let result;
-    try {
-      result = work(...given);
-    } finally {
-      if (typeof result?.finally !== 'function') end();
-    }
-    return typeof result?.finally === 'function' ? result.finally(end) : result;
-  }
-}
-
 class KeepingRuntime extends Runtime {
-  /** Serves only Jest's own code. Tests and sources get Node's module. */
-  requireInternalModule(from, name) {
-    if (name === 'node:async_hooks' && from.includes(CIRCUS)) return { AsyncLocalStorage: OneAtATime };
-    return super.requireInternalModule(from, name);
-  }
-
   #isKept(key) {
     return KEPT.some((folder) => key.includes(this._config.rootDir + folder)) && !key.includes(CIRCUS);
   }

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { beforeEach, expect } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { primitives } from '../../src/base/crypto/index.ts';
 import { makePrimitives } from '../../src/base/crypto/node.ts';
 import { secureRandom } from '../../src/base/crypto/secure-random.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { transform, version } from 'esbuild';
 
-const OPTIONS = { loader: 'ts', target: 'es2023', sourcemap: true };
+const OPTIONS = { loader: 'ts', target: 'node26', sourcemap: true };
 
 export default {
   processAsync: (source, path) => transform(source, { ...OPTIONS, sourcefile: path }),

@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import { defineMarks, withGossip, type AgentEvent, type GossipApp } from '../../src/index.ts';
 import { row, share } from './events/rooms.ts';
@@ -55,7 +55,10 @@ test.each([
   ['an event', {}],
   ['a signed event', { signed: true }],
 ])('%s with a drawn schema and value arrives equal, or else its sender gets `failed`', async (_, options) => {
-  const drawn = fc.sample(samples, 300).map(({ schema, value }) => ({ schema: z.object({ a: schema }), a: value }));
+  const drawn = (await fc.sample(samples, { numRuns: 300 })).map(({ schema, value }) => ({
+    schema: z.object({ a: schema }),
+    a: value,
+  }));
   const events = Object.fromEntries(drawn.map(({ schema }, at) => [`e${at}`, { schema, ...options }]));
   const { nodes, settle } = await row(2);
   const [writer, reader, got] = [new EventEmitter(), new EventEmitter(), new Map<string, unknown>()];

@@ -2,7 +2,6 @@
  * libp2p with the setup of its documentation: Noise and Yamux over TCP, its fastest transport.
  * Only the limits on incoming connections are raised, which would refuse links of the bench.
  */
-import './with-resolvers.js';
 import { noise } from '@libp2p/noise';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';

@@ -38,7 +38,7 @@ export function isWeakEd25519Key(key: Uint8Array): boolean {
   return y >= P || SMALL_ORDER_Y.includes(y);
 }
 
-/** Whether a signature's R is weak as a key would be. Node 26 refuses an R of small order, and Node 20 accepts it. */
+/** Whether a signature's R is weak as a key would be. Platforms differ on an R of small order, and must agree. */
 export function isWeakSignature(signature: Uint8Array): boolean {
   return isWeakEd25519Key(signature.subarray(0, 32));
 }

@@ -14,13 +14,16 @@ export { openPort } from './nat-pmp-client.ts';
 export { localHosts } from './network-interfaces.ts';
 export { onWake } from './wake-detector.ts';
 
-// `crc32` is not imported by name: an unsupported version of Node would then fail with an unhelpful SyntaxError.
-export const crc32: typeof zlib.crc32 = zlib.crc32;
-if (typeof crc32 !== 'function')
+/** Bun and Deno name a version of Node, too, which says nothing about them. */
+const isNode = !('bun' in process.versions || 'deno' in process.versions);
+if (isNode && Number.parseInt(process.versions.node) < 26)
   throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
     field: 'node',
-    message: `hearsay needs Node 20.19 or newer, and this is ${process.version}. Update Node.`,
+    message: `hearsay needs Node 26 or newer, and this is ${process.version}. Update Node.`,
   });
+
+// Not imported by name: an old Node would then fail with a SyntaxError, ahead of the message above.
+export const crc32: typeof zlib.crc32 = zlib.crc32;
 
 /** Whether this platform retains data reliably enough that a node acts as a keeper for friends by default. */
 export const hasDurableStorage = true;

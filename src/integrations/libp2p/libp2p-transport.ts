@@ -27,7 +27,7 @@ const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
 
 /**
  * Runs hearsay over your libp2p node. Stop that node yourself, after `node.close()`.
- * @throws HearsayError `HEARSAY_NOT_SUPPORTED` where libp2p does not run, as in Node 20
+ * @throws HearsayError `HEARSAY_NOT_SUPPORTED` where libp2p does not run, as in an old browser
  * @beta
  * @example
  * const listen = `libp2p://${libp2p.peerId}`;
@@ -38,7 +38,7 @@ export function libp2pTransport(libp2p: Libp2pNode): Transport {
   if (!Reflect.has(Promise, 'withResolvers'))
     throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
       field: 'libp2p',
-      message: 'libp2p does not run here. Use Node 22 or newer, or a current browser.',
+      message: 'libp2p does not run here. Use a current browser.',
     });
   expect(typeof libp2p?.handle === 'function', 'libp2p', 'to be a libp2p node', typeof libp2p);
   return {

@@ -208,11 +208,11 @@ describe.each([
     expect(crypto.sha256HexOf(whole.subarray(0, 7), whole.subarray(7))).toBe(crypto.sha256Hex(whole));
   });
 
-  test('open never throws for bad bytes, and refuses anything shorter than a tag', () => {
+  test('open never throws for bad bytes, and refuses anything shorter than a tag', async () => {
     const [key, nonce] = [new Uint8Array(32), new Uint8Array(12)];
     for (let length = 0; length < 16; length += 1)
       expect(crypto.open(key, nonce, new Uint8Array(length), EMPTY)).toBeUndefined();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.uint8Array({ maxLength: 20 }), (sealed, associated) => {
         return crypto.open(key, nonce, sealed, associated) === undefined;
       }),
@@ -276,9 +276,9 @@ describe('node and noble', () => {
     expect(key).toHaveLength(32);
   });
 
-  test('node and noble give the same signatures, keys, ciphertexts and hashes', () => {
+  test('node and noble give the same signatures, keys, ciphertexts and hashes', async () => {
     const bytes = (length: number): fc.Arbitrary<Uint8Array> => fc.uint8Array({ minLength: length, maxLength: length });
-    fc.assert(
+    await fc.assert(
       fc.property(
         bytes(32),
         bytes(12),
@@ -326,10 +326,10 @@ describe('node and noble', () => {
   });
 });
 
-test('X25519 in browsers agrees with @noble/curves and OpenSSL on random keys, also non-canonical ones', () => {
+test('X25519 in browsers agrees with @noble/curves and OpenSSL on random keys, also non-canonical ones', async () => {
   const random = fc.uint8Array({ minLength: 32, maxLength: 32 });
   const aboveP = fc.integer({ min: 0xef, max: 0xff }).map((low) => Uint8Array.of(low, ...new Uint8Array(31).fill(255)));
-  fc.assert(
+  await fc.assert(
     fc.property(random, fc.oneof(random, aboveP), (secret, theirs) => {
       const before = [...secret];
       const shared = noble.x25519(secret, theirs);

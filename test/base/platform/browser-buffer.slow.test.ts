@@ -23,8 +23,8 @@ const anyBytes = fc.oneof(
     .map((a) => Uint8Array.from(a)),
 );
 
-test.each(ENCODINGS)('any bytes, at any offset, decode from %s as in Node', (encoding) => {
-  fc.assert(
+test.each(ENCODINGS)('any bytes, at any offset, decode from %s as in Node', async (encoding) => {
+  await fc.assert(
     fc.property(anyBytes, fc.nat(3), (bytes, from) => {
       expect(PageBuffer.from(bytes).subarray(from).toString(encoding)).toBe(
         Buffer.from(bytes).subarray(from).toString(encoding),
@@ -34,8 +34,8 @@ test.each(ENCODINGS)('any bytes, at any offset, decode from %s as in Node', (enc
   );
 });
 
-test.each(ENCODINGS)('any text, also a malformed one, encodes as %s as in Node', (encoding) => {
-  fc.assert(
+test.each(ENCODINGS)('any text, also a malformed one, encodes as %s as in Node', async (encoding) => {
+  await fc.assert(
     fc.property(fc.oneof(anyText, nearlyEncoded), (text) => {
       expect([...PageBuffer.from(text, encoding)]).toEqual([...Buffer.from(text, encoding)]);
       expect(PageBuffer.byteLength(text)).toBe(Buffer.byteLength(text));
@@ -51,8 +51,8 @@ test.each(ENCODINGS)('a megabyte goes through %s and back', (encoding) => {
   expect(Buffer.compare(PageBuffer.from(text, encoding), bytes)).toBe(0);
 });
 
-test('concat and writeUInt32BE give the bytes of Node', () => {
-  fc.assert(
+test('concat and writeUInt32BE give the bytes of Node', async () => {
+  await fc.assert(
     fc.property(fc.array(anyBytes), fc.nat(2 ** 32 - 1), (parts, value) => {
       const all = [...parts, new Uint8Array(6)];
       const [ours, nodes] = [PageBuffer.concat(all), Buffer.concat(all)];

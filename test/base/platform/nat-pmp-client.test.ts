@@ -3,7 +3,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mapRequest, readAddress, readMapped } from '../../../src/base/platform/nat-pmp-codec.ts';
 import { openPort, type OpenPort, type Endpoint } from '../../../src/base/platform/nat-pmp-client.ts';
 
@@ -138,8 +138,8 @@ describe('messages', () => {
     expect(Buffer.from(mapRequest(7_700, 0, 'tcp')).toString('hex')).toBe('000200001e14000000000000');
   });
 
-  test('no bytes make reading throw, and none of the wrong length or kind is an answer', () => {
-    fc.assert(
+  test('no bytes make reading throw, and none of the wrong length or kind is an answer', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 20 }), (bytes) => {
         const [address, mapped] = [readAddress(bytes), readMapped(bytes, 'tcp')];
         return (

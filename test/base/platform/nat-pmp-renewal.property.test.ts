@@ -1,7 +1,7 @@
 /** The NAT-PMP client against a mock router, in virtual time. No socket is bound, and no packet leaves the process. */
 import { Socket } from 'node:dgram';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openPort, type OpenPort } from '../../../src/base/platform/nat-pmp-client.ts';
 import { resetWake } from '../../../src/base/platform/wake-detector.ts';
 
@@ -156,30 +156,28 @@ const fault = fc.record({
   calm: fc.integer({ min: 0, max: 50 }),
 });
 
-test('through lost answers, reboots and new addresses, the client publishes a lease while it lasts, and recovers', () =>
-  fc.assert(
-    fc
-      .asyncProperty(fc.constantFrom(30, 120, 7_200), fc.array(fault, { maxLength: 4 }), async (leaseS, faults) => {
-        const { router, reports, announce } = start(leaseS);
-        await pass(ROUND_S);
-        for (const { change, isAnnounced, answered, length, calm } of faults) {
-          await pass((leaseS * calm) / 100);
-          const [faultS, requests] = [(leaseS * length) / 100, router.requests];
-          router.answers = () => answered[router.requests % answered.length]!;
-          if (change === 'reboot') router.externalPort += 1;
-          if (change === 'new address') router.address += 1;
-          if (change !== 'none' && isAnnounced) announce();
-          await pass(faultS);
-          const ageS = (performance.now() - router.grantedMs) / 1_000;
-          if (change === 'none' && ageS < leaseS) expect(reports.at(-1)).toEqual(router.open);
-          if (ageS > leaseS + 2 * ROUND_S) expect(reports.at(-1)).toBeUndefined();
-          expect(router.requests - requests).toBeLessThan(300);
-          router.answers = () => true;
-          // The pause between retries is no longer than the fault has lasted.
-          await pass(Math.max(leaseS / 2, Math.min(faultS, 3_600)) + 2 * ROUND_S);
-          expect(reports.at(-1)).toEqual(router.open);
-        }
-      })
-      .afterEach(stop),
-    { numRuns: 50 },
+test('through lost answers, reboots and new addresses, the client publishes a lease while it lasts, and recovers', async () =>
+  await fc.assert(
+    fc.property(fc.constantFrom(30, 120, 7_200), fc.array(fault, { maxLength: 4 }), async (leaseS, faults) => {
+      const { router, reports, announce } = start(leaseS);
+      await pass(ROUND_S);
+      for (const { change, isAnnounced, answered, length, calm } of faults) {
+        await pass((leaseS * calm) / 100);
+        const [faultS, requests] = [(leaseS * length) / 100, router.requests];
+        router.answers = () => answered[router.requests % answered.length]!;
+        if (change === 'reboot') router.externalPort += 1;
+        if (change === 'new address') router.address += 1;
+        if (change !== 'none' && isAnnounced) announce();
+        await pass(faultS);
+        const ageS = (performance.now() - router.grantedMs) / 1_000;
+        if (change === 'none' && ageS < leaseS) expect(reports.at(-1)).toEqual(router.open);
+        if (ageS > leaseS + 2 * ROUND_S) expect(reports.at(-1)).toBeUndefined();
+        expect(router.requests - requests).toBeLessThan(300);
+        router.answers = () => true;
+        // The pause between retries is no longer than the fault has lasted.
+        await pass(Math.max(leaseS / 2, Math.min(faultS, 3_600)) + 2 * ROUND_S);
+        expect(reports.at(-1)).toEqual(router.open);
+      }
+    }),
+    { numRuns: 50, plugins: [fc.afterEach(stop)] },
   ));

@@ -37,7 +37,7 @@ export async function startGateway({ delayMs = 0, maxFrameBytes = Infinity }: Ga
 
 function pass(from: Socket, to: Socket, delayMs: number, maxFrameBytes: number): void {
   const fits = frameCheck(maxFrameBytes);
-  from.on('data', (data) => {
+  from.on('data', (data: Buffer) => {
     if (!fits(data)) return void from.destroy();
     setTimeout(() => to.writable && to.write(data), delayMs);
   });

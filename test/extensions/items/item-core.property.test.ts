@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import { deriveKey } from '../../../src/base/crypto/labelled-keys.ts';
 import { concat } from '../../../src/base/util/concat.ts';
@@ -39,10 +39,10 @@ const damagedRecords = fc
   .tuple(fc.constantFrom<Record<string, unknown>>(...records), fc.nat(), values)
   .map(([record, at, value]) => [{ ...record, [Object.keys(record)[at % Object.keys(record).length]!]: value }]);
 
-test('no data make a parser or a poke throw, or leave something that cannot be saved', () => {
+test('no data make a parser or a poke throw, or leave something that cannot be saved', async () => {
   const node = new LoneCore();
   node.receive(versions[0]!);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(values, damaged, damagedRecords), (data) => {
       for (const parse of [parseHead, parseVersion, parseReply]) parse(data);
       for (const mark of ITEM_POKES) node.core.poked(mark, data, PHONE);
@@ -53,7 +53,7 @@ test('no data make a parser or a poke throw, or leave something that cannot be s
   expect(() => encodePayload([...node.saved.values()], Infinity)).not.toThrow();
 });
 
-test('whatever a replier seals, the author gets a well-formed reply or none', () => {
+test('whatever a replier seals, the author gets a well-formed reply or none', async () => {
   const atAuthor = authorKeys(scope, head.address, seedOf('kite'), keys.conversation)!;
   const header = reply.bytes.subarray(0, 88);
   const key = deriveKey(keys.write, 'reply message', header);
@@ -70,13 +70,13 @@ test('whatever a replier seals, the author gets a well-formed reply or none', ()
   const plains = fc
     .tuple(fc.nat(3), field)
     .map(([at, value]) => encodePayload((valid as unknown[]).toSpliced(at, 1, value)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(plains, fc.uint8Array()), (plain) => open(plain) === undefined),
     RUNS,
   );
 });
 
-test('the newest version wins in any order of versions, heads and restarts', () => {
+test('the newest version wins in any order of versions, heads and restarts', async () => {
   const withdrawal = signHead(scope, seedOf('kite'), FINAL, NOW + TTL_MS);
   const steps = [...versions, ...versions.map(({ version }) => version.head), withdrawal, 'restart' as const];
   const outcomeOf = (order: readonly (typeof steps)[number][]): unknown => {
@@ -89,7 +89,7 @@ test('the newest version wins in any order of versions, heads and restarts', () 
     return node.core.context.bodies.get(head.address);
   };
   expect(outcomeOf(versions.slice(0, 3))).toBe(versions[2]!.rumor.bytes);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.shuffledSubarray(steps),
       (order) => outcomeOf(order) === outcomeOf(steps.filter((one) => order.includes(one))),
@@ -98,9 +98,9 @@ test('the newest version wins in any order of versions, heads and restarts', () 
   );
 });
 
-test('a priority queue always has the lowest priority first', () => {
+test('a priority queue always has the lowest priority first', async () => {
   const changes = fc.array(fc.tuple(fc.nat(20), fc.option(fc.nat(50))), { size: 'large' });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (all) => {
       const [queue, model] = [new PriorityQueue<number>(), new Map<number, number>()];
       return all.every(([key, priority]) => {

@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Item } from '../../../src/marks/item-types.ts';
 import type { ItemsApp } from '../../../src/node/running-app.ts';
 import { MirroredItems } from '../../../src/extensions/tabs/mirrored-items.ts';
@@ -8,7 +8,7 @@ import { ItemList } from '../../../src/extensions/items/item-list.ts';
 /** An address, and the time of its new version, or `null` for its end. */
 const change = fc.tuple(fc.constantFrom(...'abcdefghijkl'), fc.option(fc.nat(5)));
 
-test('a list and its copy in another tab stay sorted, and only changed items are looked up and posted', () => {
+test('a list and its copy in another tab stay sorted, and only changed items are looked up and posted', async () => {
   const holds = fc.property(fc.array(fc.array(change), { minLength: 1 }), (batches) => {
     const [stored, list, tab] = [new Map<string, Item>(), new ItemList([]), new MirroredItems(['post'])];
     const itemAt = jest.fn((address: string) => stored.get(address));
@@ -31,5 +31,5 @@ test('a list and its copy in another tab stay sorted, and only changed items are
       expect(posted).toEqual(sorted.filter(({ address }) => changed.includes(address)));
     }
   });
-  fc.assert(holds, { seed: 1 });
+  await fc.assert(holds, { seed: 1 });
 });

@@ -1,7 +1,7 @@
 /** The pure parts of the outbox: the own chain, its mirror at a relay, a reader's position, contacts and references. */
 import { describe, expect, test } from '@jest/globals';
 import type { ConfirmedTime } from '../../../src/base/confirmed-time.ts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { HEAD_POKE, REPLY_POKE } from '../../../src/marks/reserved-paths.ts';
 import { BodyReferences, MAX_FOREIGN } from '../../../src/extensions/outbox/core/body-references.ts';
@@ -156,7 +156,7 @@ describe('a mirror', () => {
     return true;
   }
 
-  test('makes the relay equal to the own chain after any changes, restarts, lost disks and backups', () => {
+  test('makes the relay equal to the own chain after any changes, restarts, lost disks and backups', async () => {
     const steps = fc.array(
       fc.tuple(
         fc.constantFrom('add', 'add', 'bar', 'write', 'write', 'forget', 'restart', 'lose', 'copy', 'restore'),
@@ -185,7 +185,7 @@ describe('a mirror', () => {
       mirror.confirm(ray, relay, [ray]);
       expect(chain.isConfirmed).toBe(true);
     });
-    fc.assert(property, { seed: 1, numRuns: 1_000 });
+    await fc.assert(property, { seed: 1, numRuns: 1_000 });
   });
 
   test('refills a relay with one write in each visit, although old envelopes were deleted and changed', () => {

@@ -1,6 +1,6 @@
 /** No bytes from a friend or a relay make a parser of the outbox throw, and what they accept has its form. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_HOPS } from '../../../src/base/limits.ts';
 import { outboxRequestIn } from '../../../src/extensions/keepers/server/requests.ts';
 import { isOutboxState } from '../../../src/extensions/keepers/outbox-wire.ts';
@@ -32,21 +32,21 @@ const damaged = (valid: fc.Arbitrary<Uint8Array>) =>
     .tuple(valid, fc.nat(), fc.nat(255))
     .map(([good, at, byte]) => good.map((old, i) => (i === at % good.length ? byte : old)));
 
-test('entries come back as they were written, within the size that was planned', () => {
+test('entries come back as they were written, within the size that was planned', async () => {
   const property = fc.property(entries, (all) => {
     const encoded = encodeEntries(all);
     expect(plain(entriesIn(encoded))).toEqual(plain(all));
     expect(encoded.length).toBeLessThanOrEqual(all.reduce((sum, entry) => sum + bytesOf(entry), 3));
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test('whatever entries damaged bytes give can be written and read again', () => {
+test('whatever entries damaged bytes give can be written and read again', async () => {
   const property = fc.property(fc.oneof(fc.uint8Array(), damaged(entries.map(encodeEntries))), (content) => {
     const read = entriesIn(content);
     expect(plain(entriesIn(encodeEntries(read)))).toEqual(plain(read));
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
 test('a malformed entry and one of a later version cost only themselves', () => {
@@ -54,29 +54,29 @@ test('a malformed entry and one of a later version cost only themselves', () => 
   expect(entriesIn(content)).toEqual([{ type: 'lost', count: 2 }]);
 });
 
-test('a damaged introduction is refused, or has a secret of the right length', () => {
+test('a damaged introduction is refused, or has a secret of the right length', async () => {
   const valid = fc.record({ secret: bytes(32), has: fc.boolean(), knows: fc.boolean() });
   const encoded = valid.map((fields) => encodeIntroduction({ ...fields, tokens: [], answers: [] }));
-  fc.assert(
+  await fc.assert(
     fc.property(encoded, (payload) => introductionIn(payload)?.secret?.length === 32),
     RUNS,
   );
   const property = fc.property(fc.oneof(fc.uint8Array(), damaged(encoded)), (payload) => {
     expect([undefined, 32]).toContain(introductionIn(payload)?.secret?.length);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test('no bytes open as an envelope or a body without the key', () => {
+test('no bytes open as an envelope or a body without the key', async () => {
   const header = fc.tuple(bytes(16), fc.nat(4)).map(([salt, slots]) => [1, ...salt, 0, slots]);
   const property = fc.property(header, fc.uint8Array({ maxLength: 300, size: 'max' }), (head, rest) => {
     expect(open(new Uint8Array(32), 'context', Uint8Array.from([...head, ...rest]))).toBeUndefined();
     expect(bodyIn(new Uint8Array(16), [rest, rest])).toBe('absent');
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test('neither a relay nor a device takes arbitrary data for a request or a state', () => {
+test('neither a relay nor a device takes arbitrary data for a request or a state', async () => {
   const marks = fc.constantFrom('outbox-write', 'outbox-follow', 'outbox-introduce');
   const property = fc.property(marks, fc.anything(), (mark, data) => {
     expect(outboxRequestIn(mark, data)).toBe('bad-form');
@@ -84,5 +84,5 @@ test('neither a relay nor a device takes arbitrary data for a request or a state
       Number.isSafeInteger(data) && (data as number) >= 0,
     );
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

@@ -1,6 +1,6 @@
 /** The copy of items in a tab without the node. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineMarks, tabNode, withGossip, type ItemsApp } from '../../../src/index.ts';
 import { MirroredItems } from '../../../src/extensions/tabs/mirrored-items.ts';
 
@@ -14,13 +14,13 @@ function leader(first: readonly object[] = []) {
   return { read, change };
 }
 
-test('a tab that follows all news has each list of the tab with the node', () => {
+test('a tab that follows all news has each list of the tab with the node', async () => {
   const entries = [...'abcdefgh'].map(entry);
   const follows = (lists: object[][]): void => {
     const [{ change }, copy] = [leader(), new MirroredItems(['offer'])];
     for (const list of lists) expect([copy.follow(change([...list])), copy.items('offer')]).toEqual([true, list]);
   };
-  fc.assert(fc.property(fc.array(fc.shuffledSubarray(entries)), follows), { seed: 1 });
+  await fc.assert(fc.property(fc.array(fc.shuffledSubarray(entries)), follows), { seed: 1 });
 });
 
 test('the news of one change among 1,000 items hold one item, and without a change there are none', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { frame, MessageReader } from '../../../src/integrations/libp2p/framing.ts';
 
 /** As the stream delivers them: cut anywhere. */
@@ -11,9 +11,9 @@ function* cut(bytes: Uint8Array, sizes: readonly number[]): Generator<Uint8Array
   }
 }
 
-test('messages come out as they went in, wherever the stream is cut', () => {
+test('messages come out as they went in, wherever the stream is cut', async () => {
   const message = fc.oneof(fc.uint8Array({ maxLength: 600 }), fc.string({ maxLength: 100, unit: 'grapheme' }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(message), fc.array(fc.nat(300)), (messages, sizes) => {
       const reader = new MessageReader();
       const stream = Buffer.concat(messages.map(frame));

@@ -7,7 +7,6 @@ import { tcp } from '@libp2p/tcp';
 import { webSockets } from '@libp2p/websockets';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p, type Libp2p, type ServiceFactoryMap } from 'libp2p';
-import '../../fixtures/with-resolvers.ts';
 import './timers.ts';
 
 const running: Libp2p[] = [];

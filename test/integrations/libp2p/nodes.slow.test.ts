@@ -58,7 +58,7 @@ test('where libp2p does not run, an error says what to do', () => {
   Reflect.deleteProperty(Promise, 'withResolvers');
   try {
     expect(() => libp2pTransport({} as never)).toThrow(
-      expect.objectContaining({ code: 'HEARSAY_NOT_SUPPORTED', message: expect.stringContaining('Node 22') }),
+      expect.objectContaining({ code: 'HEARSAY_NOT_SUPPORTED', message: expect.stringContaining('a current browser') }),
     );
   } finally {
     Object.defineProperty(Promise, 'withResolvers', withResolvers);

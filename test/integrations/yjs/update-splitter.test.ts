@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as Y from 'yjs';
 import { nextPart, type PartLimits } from '../../../src/integrations/yjs/update-splitter.ts';
 
@@ -56,11 +56,11 @@ function write(docs: readonly Y.Doc[], [who, what, at, size]: Step): void {
 }
 
 describe('parts of a difference', () => {
-  test('parts bring everything, whatever people did, and none of them waits for another', () => {
+  test('parts bring everything, whatever people did, and none of them waits for another', async () => {
     const steps = fc.array(fc.tuple(fc.nat(2), fc.nat(8), fc.nat(200), fc.integer({ min: 1, max: 120 })), {
       maxLength: 40,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.nat(40), fc.boolean(), (all, seen, gc) => {
         const docs = [1, 2, 3].map((clientID) => Object.assign(new Y.Doc({ gc }), { clientID }));
         const late = new Y.Doc();

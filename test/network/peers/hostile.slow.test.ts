@@ -1,6 +1,6 @@
 /** Attacks by authenticated peers: a raw peer on real channels, against a node with an honest pal. */
 import { afterEach, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import {
   RumorFrameWriter,
@@ -159,7 +159,7 @@ describe('random and forbidden messages', () => {
       .tuple(bytes, fc.double({ min: 0, max: 1, noNaN: true }))
       .map(([whole, part]) => whole.subarray(0, Math.ceil(whole.length * part)));
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.oneof({ weight: 5, arbitrary: bytes }, { weight: 1, arbitrary: cut }), { maxLength: 40 }),
         async (all) => {
           await eve.connect();

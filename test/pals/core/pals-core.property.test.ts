@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { PalsCore } from '../../../src/pals/core/pals-core.ts';
 import type { PalRecord, PalsEffect, PalsInput } from '../../../src/pals/core/types.ts';
@@ -192,8 +192,8 @@ class World {
 }
 
 describe('two cores', () => {
-  test('two cores agree after one connect, whatever was lost, doubled, reordered, restarted or erased before', () => {
-    fc.assert(
+  test('two cores agree after one connect, whatever was lost, doubled, reordered, restarted or erased before', async () => {
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 40 }), (moves) => {
         const world = new World();
         for (const move of moves) world.act(move);
@@ -222,14 +222,14 @@ describe('a directory that goes back', () => {
     { maxLength: 30 },
   );
 
-  test('no loss, restart or jump of a clock is taken for one', () => {
+  test('no loss, restart or jump of a clock is taken for one', async () => {
     const jump = fc.record({
       type: fc.constant('clock' as const),
       who: fc.boolean(),
       offMs: fc.constantFrom(0, -3 * DAY),
     });
     const step = fc.record({ type: fc.constantFrom('meet', 'part', 'timer', 'restart'), who: fc.constant(true) });
-    fc.assert(
+    await fc.assert(
       fc.property(withoutResets, fc.array(fc.oneof(jump, step), { maxLength: 12, size: 'max' }), (moves, offline) => {
         const world = new World();
         for (const move of moves) world.act(move);
@@ -244,8 +244,8 @@ describe('a directory that goes back', () => {
     );
   });
 
-  test('it renews no friendship that the peer knows to be over, and is reported if the peer is ahead', () => {
-    fc.assert(
+  test('it renews no friendship that the peer knows to be over, and is reported if the peer is ahead', async () => {
+    await fc.assert(
       fc.property(withoutResets, withoutResets, (before, after) => {
         const world = new World();
         const { ann, bob } = world;
@@ -293,8 +293,8 @@ const input: fc.Arbitrary<PalsInput> = fc.oneof(
 );
 
 describe('any inputs', () => {
-  test('a hello, whatever it claims, adds nobody, and changes no record but that of its sender', () => {
-    fc.assert(
+  test('a hello, whatever it claims, adds nobody, and changes no record but that of its sender', async () => {
+    await fc.assert(
       fc.property(fc.array(input, { maxLength: 20 }), peer, hello, (inputs, from, said) => {
         const node = new Node(ANN);
         for (const next of inputs) node.step(next, NOW);
@@ -307,8 +307,8 @@ describe('any inputs', () => {
     );
   });
 
-  test('whatever the inputs, the graph stays bounded, never contains ourselves, and survives a restart', () => {
-    fc.assert(
+  test('whatever the inputs, the graph stays bounded, never contains ourselves, and survives a restart', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(input, fc.integer({ min: -2 * DAY, max: 2 * DAY })), { maxLength: 40 }),
         (steps) => {

@@ -1,6 +1,6 @@
 /** A peer that breaks the protocol. It may cost its own link, and honest peers nothing. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_IN_FLIGHT } from '../../../src/runtime/exchange/send-window.ts';
 import { RumorFrameReader, RumorFrameWriter, OFFER, WANT } from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import { HALF_ID_BYTES } from '../../../src/base/ids.ts';
@@ -15,7 +15,7 @@ const mutation = fc.record({
   bytes: fc.array(fc.tuple(fc.nat(), fc.constantFrom(0, 1, 2, 3, 4, 5, 127, 255)), { maxLength: 4 }),
 });
 
-test('hostile frames make `heard` and `answered` throw nothing but RangeError, and cost honest peers nothing', () => {
+test('hostile frames make `heard` and `answered` throw nothing but RangeError, and cost honest peers nothing', async () => {
   const property = fc.property(fc.array(mutation, { minLength: FRAMES, maxLength: FRAMES }), (mutations) => {
     const [ann, bob, cat, eve] = [new TestPeer('ann'), new TestPeer('bob'), new TestPeer('cat'), new TestPeer('eve')];
     ann.link(bob);
@@ -45,9 +45,9 @@ test('hostile frames make `heard` and `answered` throw nothing but RangeError, a
     // Eve may also publish: a changed body whose id fits is a rumor of hers.
     expect(cat.heard.filter((text) => published.includes(text))).toEqual(published);
   });
-  fc.assert(property, { numRuns: 10 });
+  await fc.assert(property, { numRuns: 10 });
   // Here she does.
-  fc.assert(property, { numRuns: 1, seed: -1588673164 });
+  await fc.assert(property, { numRuns: 1, seed: -1588673164 });
 });
 
 /** Frames with a record for each of these invented rumors. */

@@ -3,7 +3,7 @@
  * exactly once.
  */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import { fact, kick, leave, poke, watch, type Agent } from '../../../src/base/agent.ts';
 import { RUMOR } from '../../../src/runtime/exchange/rumor-frame-format.ts';
@@ -143,7 +143,7 @@ async function perform(world: World, [name, i, j]: Command): Promise<void> {
     case 'deliver':
       return void net.deliver(a, b, 2);
     case 'turn':
-      return new Promise(setImmediate);
+      return new Promise((resolve) => setImmediate(resolve));
     case 'quiet':
       return net.quiet();
     default:
@@ -229,7 +229,7 @@ async function run(commands: readonly Command[]): Promise<void> {
 describe('any order of links, pals, watches, kicks, stops and starts', () => {
   test('mutual pals end up with one subscription each way, hear each rumor once, and know the state of their watches', async () => {
     await fc.assert(
-      fc.asyncProperty(past, fc.array(command, { maxLength: 40 }), (before, commands) => run([...before, ...commands])),
+      fc.property(past, fc.array(command, { maxLength: 40 }), (before, commands) => run([...before, ...commands])),
       { numRuns: 100 },
     );
   });

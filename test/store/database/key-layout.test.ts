@@ -27,8 +27,8 @@ const text = fc.oneof(
 describe('the keys of logs', () => {
   const position = fc.record({ bucket: fc.nat(0xffffffff), sequence: fc.nat(Number.MAX_SAFE_INTEGER) });
 
-  test('log keys sort by time, and can be read back', () => {
-    fc.assert(
+  test('log keys sort by time, and can be read back', async () => {
+    await fc.assert(
       fc.property(position, position, (a, b) => {
         const order = compare(logKey(a), logKey(b));
         expect(order < 0).toBe(isBefore(a, b));
@@ -42,9 +42,9 @@ describe('the keys of logs', () => {
     expect(logPosition(Uint8Array.of(1, 2, 3))).toBeUndefined();
   });
 
-  test('the keys of the journal sort by position, and can be read back', () => {
+  test('the keys of the journal sort by position, and can be read back', async () => {
     const place = fc.nat(Number.MAX_SAFE_INTEGER);
-    fc.assert(
+    await fc.assert(
       fc.property(place, place, (a, b) => {
         expect(compare(journalKey(a), journalKey(b))).toBe(Math.sign(a - b));
         expect(journalPosition(journalKey(a))).toBe(a);
@@ -63,8 +63,8 @@ describe('the keys of logs', () => {
 });
 
 describe('the keys of agents', () => {
-  test('an agent’s key is in the range of that agent only, whatever their names, and can be read back', () => {
-    fc.assert(
+  test('an agent’s key is in the range of that agent only, whatever their names, and can be read back', async () => {
+    await fc.assert(
       fc.property(text, text, text, fc.constantFrom(AgentPart.saved, AgentPart.timer), (agent, other, name, part) => {
         const key = agentKey(agent, part, name);
         const within = (owner: string): boolean =>
@@ -77,8 +77,8 @@ describe('the keys of agents', () => {
     );
   });
 
-  test('different names have different keys', () => {
-    fc.assert(
+  test('different names have different keys', async () => {
+    await fc.assert(
       fc.property(text, text, (a, b) => {
         expect(compare(valueKey(a), valueKey(b)) === 0).toBe(a === b);
         expect(compare(agentKey('x', AgentPart.saved, a), agentKey('x', AgentPart.saved, b)) === 0).toBe(a === b);

@@ -222,8 +222,8 @@ describe('the seen-set against a model', () => {
     }
   }
 
-  test('the seen-set always holds the same ids as the model', () => {
-    fc.assert(
+  test('the seen-set always holds the same ids as the model', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 50 }),
         fc.tuple(odd, odd),

@@ -1,6 +1,6 @@
 /** Whatever a member sends goes through a node to the command and the page, without an error and with bounded work. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createNode, type Group } from '../../../src/index.ts';
 import { jsonOf } from '../../../src/base/util/payload-text.ts';
 import { GroupObserver } from '../../../src/tools/web/group-observer.ts';
@@ -53,7 +53,7 @@ test(`the chat and the page show generated payloads, names and attachments (seed
   // Together more than the control socket buffers.
   const large = Array<unknown>(LATEST).fill({ sound: new Uint8Array(400_000), order: 2n ** 62n });
   for (const round of [
-    ...fc.sample(fc.array(payload, { minLength: LATEST, maxLength: LATEST }), { seed: SEED, numRuns: 4 }),
+    ...(await fc.sample(fc.array(payload, { minLength: LATEST, maxLength: LATEST }), { seed: SEED, numRuns: 4 })),
     large,
   ]) {
     const count = atAnn.history.length + LATEST;

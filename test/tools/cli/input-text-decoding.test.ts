@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_LINE_CHARACTERS, textStream } from '../../../src/tools/cli/input-text-decoding.ts';
 import { run } from './command.ts';
 import { newDir } from './processes.ts';
@@ -17,16 +17,11 @@ const ENCODINGS: readonly ((given: string) => Buffer)[] = [
 test('text comes out as it went in, in each encoding and wherever the stream is cut', async () => {
   const cuts = fc.array(fc.nat(5));
   await fc.assert(
-    fc.asyncProperty(
-      fc.string({ unit: 'grapheme' }),
-      fc.constantFrom(...ENCODINGS),
-      cuts,
-      async (given, encode, sizes) => {
-        const bytes = encode(given);
-        let from = 0;
-        expect(await read([...sizes, bytes.length].map((size) => bytes.subarray(from, (from += size))))).toBe(given);
-      },
-    ),
+    fc.property(fc.string({ unit: 'grapheme' }), fc.constantFrom(...ENCODINGS), cuts, async (given, encode, sizes) => {
+      const bytes = encode(given);
+      let from = 0;
+      expect(await read([...sizes, bytes.length].map((size) => bytes.subarray(from, (from += size))))).toBe(given);
+    }),
     { seed: 1 },
   );
 });

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../../src/base/errors.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import {
@@ -139,7 +139,7 @@ describe('readAddress', () => {
       fc.string().map((rest) => `/dns/${rest}/tcp/1`),
     );
     await fc.assert(
-      fc.asyncProperty(hostile, async (text) => {
+      fc.property(hostile, async (text) => {
         try {
           const address = await readAddress(text);
           const { ignored: _, ...expected } = address;

@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isInRange, parseIp } from '../../../src/transport/address/ip.ts';
 
 const ip = fc.oneof(fc.ipV4(), fc.ipV6());
@@ -9,8 +9,8 @@ const nearly = fc
   .tuple(ip, fc.nat(40), fc.constantFrom('', '0', ':', '.', '::', 'f', '256', '[', ']', '%', ' '))
   .map(([text, at, more]) => text.slice(0, at) + more + text.slice(at + 1));
 
-test('parseIp accepts exactly the texts that Node takes for IP addresses', () => {
-  fc.assert(
+test('parseIp accepts exactly the texts that Node takes for IP addresses', async () => {
+  await fc.assert(
     fc.property(
       fc.oneof(ip, nearly, fc.string()),
       (text) => text.includes('%') || (parseIp(text) !== undefined) === (isIP(text) !== 0),
@@ -19,7 +19,7 @@ test('parseIp accepts exactly the texts that Node takes for IP addresses', () =>
   );
 });
 
-test('isInRange finds the addresses that a BlockList of Node finds', () => {
+test('isInRange finds the addresses that a BlockList of Node finds', async () => {
   const ends = fc.oneof(
     fc.tuple(fc.ipV4(), fc.ipV4(), fc.integer({ min: 1, max: 32 })),
     fc.tuple(fc.ipV6(), fc.ipV6(), fc.integer({ min: 1, max: 128 })),
@@ -27,7 +27,7 @@ test('isInRange finds the addresses that a BlockList of Node finds', () => {
   const near = ends.chain(([host, net, bits]) =>
     fc.constantFrom([host, net, bits] as const, [host, host, bits] as const),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(near, ([host, net, bits]) => {
       const family = isIP(net) === 4 ? 'ipv4' : 'ipv6';
       const list = new BlockList();

@@ -431,7 +431,7 @@ describe('bad handshakes', () => {
     expect(bob.events).toEqual(['close bad-certificate']);
   });
 
-  test('no bytes make either side of a handshake throw', () => {
+  test('no bytes make either side of a handshake throw', async () => {
     const answering = party({ identity: bobsIdentity });
     const opening = fc.oneof(
       fc.uint8Array({ maxLength: 1100 }),
@@ -439,7 +439,7 @@ describe('bad handshakes', () => {
         .uint8Array({ minLength: 32, maxLength: 300 })
         .map((noise) => encodeHello({ id: 'test', key: undefined }, noise)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(opening, fc.uint8Array({ maxLength: 400 }), (first, second) => {
         const side = new AnsweringSide(answering);
         if (side.receive(first, NOW_MS).type === 'reply') side.receive(second, NOW_MS);

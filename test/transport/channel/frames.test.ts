@@ -67,8 +67,8 @@ describe('writing', () => {
     expect(pack([])).toEqual([]);
   });
 
-  test('a message in two parts gives the same frames as in one', () => {
-    fc.assert(
+  test('a message in two parts gives the same frames as in one', async () => {
+    await fc.assert(
       fc.property(fc.nat(40_000), fc.nat(40_000), (first, second) => {
         const frames: Uint8Array[] = [];
         const writer = new ChannelFrameWriter((frame) => frames.push(Uint8Array.from(frame)));
@@ -266,8 +266,8 @@ describe('properties', () => {
     { maxLength: 12 },
   );
 
-  test('a reader gets exactly the messages and controls that were sent, in order', () => {
-    fc.assert(
+  test('a reader gets exactly the messages and controls that were sent, in order', async () => {
+    await fc.assert(
       fc.property(sent, fc.constantFrom(MAX_FRAME_BYTES, 16 * 1024), (all, maxFrameBytes) => {
         const frames = pack(all, maxFrameBytes);
         const read = readAll(frames);
@@ -285,8 +285,8 @@ describe('properties', () => {
     );
   });
 
-  test('only the last frame has room for another message of 32 KiB', () => {
-    fc.assert(
+  test('only the last frame has room for another message of 32 KiB', async () => {
+    await fc.assert(
       fc.property(sent, (all) => {
         const sizes = pack(all).map(({ length: bytes }) => bytes);
         return sizes.slice(0, -1).every((size) => size > MAX_FRAME_BYTES - CHUNK_BYTES - 3);
@@ -295,8 +295,8 @@ describe('properties', () => {
     );
   });
 
-  test('no bytes make a frame reader throw', () => {
-    fc.assert(
+  test('no bytes make a frame reader throw', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 5 }), (frames) => {
         const reader = new ChannelFrameReader();
         for (const frame of frames) reader.read(frame);

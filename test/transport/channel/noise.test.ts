@@ -310,8 +310,8 @@ describe('Handshake', () => {
     expect(refusedAt(pair(XXpsk3, [wrong, right]), (message) => message)).toBe(2);
   });
 
-  test('a changed, cut or lengthened message is refused, at the latest by the message after it', () => {
-    fc.assert(
+  test('a changed, cut or lengthened message is refused, at the latest by the message after it', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(2),
         fc.nat(300),
@@ -335,8 +335,8 @@ describe('Handshake', () => {
     );
   });
 
-  test('no bytes make readMessage throw, and a refusal ends the handshake', () => {
-    fc.assert(
+  test('no bytes make readMessage throw, and a refusal ends the handshake', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (bytes, first) => {
         const [initiator, responder] = pair();
         const message = initiator.writeMessage(EMPTY);

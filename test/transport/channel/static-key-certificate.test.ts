@@ -144,8 +144,8 @@ describe('a certificate', () => {
     expect(verifyCertificate(bytes, STATIC, 0)).toEqual({ ok: false, reason: 'bad-signature' });
   });
 
-  test('a certificate with any changed bit is refused', () => {
-    fc.assert(
+  test('a certificate with any changed bit is refused', async () => {
+    await fc.assert(
       fc.property(fc.nat(CERTIFICATE_BYTES - 1), fc.nat(7), (at, bit) => {
         const bytes = good.slice();
         bytes[at]! ^= 1 << bit;
@@ -154,8 +154,8 @@ describe('a certificate', () => {
     );
   });
 
-  test('no bytes make verifyCertificate throw, and any length but 144 is malformed', () => {
-    fc.assert(
+  test('no bytes make verifyCertificate throw, and any length but 144 is malformed', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 300 }),
         fc.uint8Array({ maxLength: 40 }),

@@ -103,8 +103,8 @@ describe('whatever happens', () => {
     }
   }
 
-  test('for any inputs, ups and downs alternate, connections are bounded, and effects name only open ones', () => {
-    fc.assert(
+  test('for any inputs, ups and downs alternate, connections are bounded, and effects name only open ones', async () => {
+    await fc.assert(
       fc.property(story, (steps) => {
         const shell = new Shell();
         for (const [input, laterMs] of steps) shell.step(input, laterMs);
@@ -318,8 +318,8 @@ describe('two peers', () => {
     { minLength: 1, maxLength: 6 },
   );
 
-  test('however two peers dial each other, directly and through friends, they end up on one connection, direct if there was one, and every message arrives once, in order', () => {
-    fc.assert(
+  test('however two peers dial each other, directly and through friends, they end up on one connection, direct if there was one, and every message arrives once, in order', async () => {
+    await fc.assert(
       fc.property(fc.integer(), dials, (seed, plan) => {
         const world = new World(seed);
         const small = new Node(world, ann, eve);

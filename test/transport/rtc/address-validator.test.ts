@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   AddressValidator,
   makeRoom,
@@ -76,14 +76,14 @@ test('forged callers push out the oldest of those that we asked, and never more'
   expect(callers.received(answer(sent[1]!.packet), at('192.0.2.2', 1))).toBeDefined();
 });
 
-test('no bytes make it throw', () => {
+test('no bytes make it throw', async () => {
   const { callers } = listening();
   const head = fc.constantFrom(
     [],
     [0, 1, 0, 8, 0x21, 0x12, 0xa4, 0x42, ...Array<number>(12).fill(0)],
     [1, 1, 0, 0, 0x21, 0x12, 0xa4, 0x42],
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       head,
       fc.uint8Array({ maxLength: 200 }),

@@ -323,8 +323,8 @@ function newWitness(config: Partial<GossipConfig>): Witness {
 }
 
 describe('whatever arrives', () => {
-  test('the policy holds both ways, rumors are delivered once, and all lists stay bounded', () => {
-    fc.assert(
+  test('the policy holds both ways, rumors are delivered once, and all lists stay bounded', async () => {
+    await fc.assert(
       fc.property(change, fc.array(step, { minLength: 1, maxLength: 80 }), (config, steps) => {
         const witness = newWitness(config);
         for (const each of steps) witness.feed(each);
@@ -335,12 +335,12 @@ describe('whatever arrives', () => {
   });
 
   // test/rules.md#silence
-  test('with `hops: 0` nothing is ever sent or answered', () => {
+  test('with `hops: 0` nothing is ever sent or answered', async () => {
     const silentSteps = fc.array(
       step.filter((each) => each.type !== 'Configured'),
       { minLength: 1, maxLength: 40 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(silentSteps, id, (steps, asked) => {
         const given = gossipConfig({ hops: 0, hear: 'anybody', tell: 'anybody' }, MAX_HOPS);
         const core = new GossipCore<string>({ our: ANN, maxHops: MAX_HOPS, given, persisted: undefined, ...BOUNDS });

@@ -1,7 +1,7 @@
 /** Whatever pipeline of common operators an app has, each message leaves it, is dropped by its code, or is reported. */
 import { EventEmitter } from 'node:events';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as rx from 'rxjs';
 import type { Message, Operator } from '../../../src/wrapper/intercept/operator-types.ts';
 import { MAX_WAITING, Pipeline, type Loss } from '../../../src/wrapper/intercept/pipeline.ts';
@@ -63,7 +63,7 @@ const STEPS: Record<string, (tools: Tools) => Operator> = {
 const drawn = (steps: object) =>
   fc.tuple(fc.constantFrom(...Object.keys(steps)), fc.nat(30), fc.integer({ min: 2, max: 9 }));
 
-test('each message leaves a pipeline unchanged, is dropped by the code of a step, or is handed back', () => {
+test('each message leaves a pipeline unchanged, is dropped by the code of a step, or is handed back', async () => {
   const gaps = fc.array(fc.nat(12), { minLength: 1, maxLength: 30 });
   const property = fc.property(
     drawn(LEAVING),
@@ -92,7 +92,7 @@ test('each message leaves a pipeline unchanged, is dropped by the code of a step
       expect(left).toEqual([...new Set(left)].filter((data) => Number(data) in gapsMs));
     },
   );
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });
 
 test('a long mute causes few reports, which list each message once', () => {

@@ -45,11 +45,11 @@ test('a name of 1 MiB is cut before it is cleaned', () => {
   expect(safeName(`a${' '.repeat(2 ** 20)}b.jpg`)).toBe('b.jpg');
 });
 
-test('every name fits a file system, has no dot or space at its ends, and is the same when it is read again', () => {
+test('every name fits a file system, has no dot or space at its ends, and is the same when it is read again', async () => {
   const pieces = fc.constantFrom('.', ' ', 'con', '/', '🏔', '写', 'é', '\ud83c', 'x'.repeat(37), '写'.repeat(39));
   const isSafe = (name: string): boolean =>
     Buffer.byteLength(name) <= 240 && !/^[.\s]|[.\s]$|\//.test(name) && name !== '' && safeName(name) === name;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pieces, { maxLength: 30 }), (list) => isSafe(safeName(list.join('')))),
     { seed: 1, numRuns: 2_000 },
   );

@@ -153,7 +153,7 @@ test('a browser gets a film over HTTP, all of it or a part', async () => {
 
 test('bytes, Blobs, Files and streams of both kinds can be attached, and the same content is there once', async () => {
   const ann = await new Friends().join();
-  const bytes = content(600_000);
+  const bytes = Uint8Array.from(content(600_000));
   const sources = [
     bytes,
     new File([bytes], 'a.png', { type: 'image/png' }),

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { V2MembershipLog } from '../../../../src/extensions/groups/membership/v2/v2-membership-log.ts';
 import { V2Roster } from '../../../../src/extensions/groups/membership/v2/v2-roster.ts';
 import { MAX_ADMITTED, MAX_GRANTS } from '../../../../src/extensions/groups/membership/v2/evaluate-v2.ts';
@@ -416,9 +416,9 @@ describe('bounds', () => {
   });
 });
 
-test('any order of statements, in any portions, gives the same members, also for a newcomer', () => {
+test('any order of statements, in any portions, gives the same members, also for a newcomer', async () => {
   const all = [LAPTOP, PHONE, TABLET, BOB, CAT, EVE];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const random = seededRandom(seed);
       const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MessageLog, type Entry } from '../../../../src/extensions/groups/messages/message-log.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
@@ -142,8 +142,8 @@ const hostile = fc.dictionary(
 );
 
 describe('whatever the logs', () => {
-  test('two members who exchange differences end up with the same messages, and then lack nothing', () => {
-    fc.assert(
+  test('two members who exchange differences end up with the same messages, and then lack nothing', async () => {
+    await fc.assert(
       fc.property(numbers, numbers, (a, b) => {
         const [ann, bob] = [logOf(a), logOf(b)];
         for (const [from, to] of [
@@ -162,8 +162,8 @@ describe('whatever the logs', () => {
     );
   });
 
-  test('a hostile summary never gets more than the messages that are here, each once', () => {
-    fc.assert(
+  test('a hostile summary never gets more than the messages that are here, each once', async () => {
+    await fc.assert(
       fc.property(numbers, hostile, (ours, theirs) => {
         const log = logOf(ours);
         log.lacks(theirs);

@@ -1,6 +1,6 @@
 /** The map that all members of a group have. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SharedMap, type MapEntry } from '../../../../src/extensions/groups/sync/shared-map.ts';
 import { shortHash, signed } from '../../../../src/extensions/groups/keys/keyring.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
@@ -144,14 +144,14 @@ test('nobody can write the newest value for ever', () => {
   expect([ann.values, ann.map.lacks(mal.map.summary())]).toEqual([{ tea: 'green', milk: 1 }, false]);
 });
 
-test('any order of differences, in any portions, gives the same values', () => {
+test('any order of differences, in any portions, gives the same values', async () => {
   const step = fc.record({
     by: fc.nat(2),
     from: fc.nat(2),
     key: fc.constantFrom('a', 'b', 'c'),
     value: fc.option(fc.nat(3)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const devices = [1, 2, 3].map((number) => new Device(idOf(number)));
       for (const { by, from, key, value } of steps) {

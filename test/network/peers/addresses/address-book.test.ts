@@ -1,5 +1,5 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { AddressBook, MAX_WORKED } from '../../../../src/network/peers/addresses/address-book.ts';
@@ -159,11 +159,11 @@ describe('a full address book', () => {
     ]);
   });
 
-  test('the bound holds for any sequence of records and dials', () => {
+  test('the bound holds for any sequence of records and dials', async () => {
     const all = [bob, cat, dan, eve];
     const records = all.map((identity) => record(identity, 1, [at(1)]));
     const act = fc.record({ learn: fc.boolean(), who: fc.nat(3), afterMs: fc.nat(10) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 30 }), (acts) => {
         const addresses = book({ maxRecords: 2, pals: [bob] });
         return acts.every(({ learn, who: index, afterMs }) => {

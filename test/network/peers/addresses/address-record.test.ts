@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import {
   makeAddressRecord,
@@ -100,8 +100,8 @@ describe('an address record', () => {
   test('a record is valid from 72 h before its expiry', () =>
     expect(readAddressRecord(bytes, given.expiresMs - MAX_RECORD_LIFE_MS)).toMatchObject({ ok: true }));
 
-  test('a record with any bit changed is refused', () => {
-    fc.assert(
+  test('a record with any bit changed is refused', async () => {
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.nat(7), (index, bit) => {
         const altered = bytes.slice();
         altered[index] = (altered[index] ?? 0) ^ (1 << bit);
@@ -111,8 +111,8 @@ describe('an address record', () => {
     );
   });
 
-  test('reading a record never throws', () => {
-    fc.assert(
+  test('reading a record never throws', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 520 }), (any) => !readAddressRecord(any, NOW).ok),
       { numRuns: 1_000 },
     );

@@ -115,9 +115,9 @@ class Shell {
   }
 }
 
-test('whatever happens, nobody is searched for twice or in vain, and nothing is kept of those who left', () => {
+test('whatever happens, nobody is searched for twice or in vain, and nothing is kept of those who left', async () => {
   const story = fc.array(fc.tuple(input, fc.constantFrom(0, 1, 200, 5_001, 60_000, 1_800_000)), { maxLength: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(story, (steps) => {
       const shell = new Shell();
       for (const [next, laterMs] of steps) shell.step(atOwnRelay(next), laterMs);

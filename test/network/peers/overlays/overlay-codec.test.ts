@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import type { OverlayContact, OverlayMessage } from '../../../../src/network/hyparview/messages.ts';
@@ -58,8 +58,8 @@ function understood(from: PeerId, said: OverlayMessage): OverlayMessage | undefi
 }
 
 describe('overlay messages', () => {
-  test('overlay messages survive the wire', () => {
-    fc.assert(
+  test('overlay messages survive the wire', async () => {
+    await fc.assert(
       fc.property(message, (said) => {
         expect(understood(hex(9), said)).toEqual(said);
       }),
@@ -161,13 +161,13 @@ describe('what peers send', () => {
     });
   });
 
-  test('decoding an overlay message never throws', () => {
+  test('decoding an overlay message never throws', async () => {
     const nearly = fc.tuple(message, fc.nat(), fc.nat(255)).map(([said, at, byte]) => {
       const bytes = (encodeOverlay(said, recordOf) ?? new Uint8Array(1)).slice();
       bytes[at % bytes.length] = byte;
       return bytes;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), nearly), (bytes) => {
         const decoded = decodeOverlay(bytes);
         if (decoded.ok) checkedOverlay(hex(9), decoded.message, check);

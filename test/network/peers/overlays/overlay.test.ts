@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeerId } from '../../../../src/index.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import type { OverlayMessage } from '../../../../src/network/hyparview/messages.ts';
@@ -403,7 +403,7 @@ describe('strangers', () => {
       fc.record({ type: fc.constant('ShuffleReply'), origin: id, nonce: small, contacts }),
     );
     await asker.peer.connect();
-    for (const value of fc.sample(said, 400))
+    for (const value of await fc.sample(said, { numRuns: 400 }))
       asker.peer.send({ type: 'Overlay', topic: asker.topic, payload: encodePayload(value) });
     await asker.peer.heard();
     await asker.close();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { MAX_NAME_BYTES } from '../../../../src/marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../../src/marks/reserved-paths.ts';
@@ -49,8 +49,8 @@ function plain(value: NodeMessage): unknown {
 }
 
 describe('messages between nodes', () => {
-  test('every message survives the wire', () => {
-    fc.assert(
+  test('every message survives the wire', async () => {
+    await fc.assert(
       fc.property(message, (given) => {
         const decoded = decodeMessage(encodeMessage(given));
         expect(decoded.ok && plain(decoded.message)).toEqual(plain(given));
@@ -58,8 +58,8 @@ describe('messages between nodes', () => {
     );
   });
 
-  test('a fact in two parts is the fact in one', () => {
-    fc.assert(
+  test('a fact in two parts is the fact in one', async () => {
+    await fc.assert(
       fc.property(number, text(MAX_NAME_BYTES), payload, (sub, mark, bytes) => {
         const parts = Buffer.concat([factHead(sub, mark), bytes]);
         expect(parts.equals(encodeMessage({ type: 'Fact', sub, mark, payload: bytes }))).toBe(true);
@@ -67,15 +67,15 @@ describe('messages between nodes', () => {
     );
   });
 
-  test('no bytes make decoding throw', () => {
-    fc.assert(
+  test('no bytes make decoding throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => typeof decodeMessage(bytes).ok === 'boolean'),
       { numRuns: 2_000 },
     );
   });
 
-  test('every truncation is refused or is another whole message with a shorter tail', () => {
-    fc.assert(
+  test('every truncation is refused or is another whole message with a shorter tail', async () => {
+    await fc.assert(
       fc.property(message, (given) => {
         const bytes = encodeMessage(given);
         const open =
@@ -106,10 +106,10 @@ describe('messages between nodes', () => {
     expect(decodeMessage(Uint8Array.from(bytes))).toEqual({ ok: false, reason });
   });
 
-  test('fields behind the last one are for later versions', () => {
+  test('fields behind the last one are for later versions', async () => {
     const open = ['Fact', 'Poke', 'Record', 'Overlay', 'Rumors', 'Receipts'];
     const closed = message.filter(({ type }) => !open.includes(type));
-    fc.assert(
+    await fc.assert(
       fc.property(closed, payload, (given, more) => {
         const decoded = decodeMessage(Buffer.concat([encodeMessage(given), more]));
         expect(decoded.ok && plain(decoded.message)).toEqual(plain(given));

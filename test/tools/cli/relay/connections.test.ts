@@ -167,7 +167,7 @@ test.each([
   const error = connect(url).query('select').catch(String);
   const [socket] = (await once(server, 'connection')) as [Socket];
   const received: Buffer[] = [];
-  socket.on('data', (bytes) => socket.write(answers[received.push(bytes) - 1] ?? ''));
+  socket.on('data', (bytes: Buffer) => socket.write(answers[received.push(bytes) - 1] ?? ''));
   await once(socket, 'close');
   expect([await error, received.length]).toEqual([expect.stringContaining('require_auth'), answers.length]);
 });

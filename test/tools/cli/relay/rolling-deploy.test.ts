@@ -29,7 +29,7 @@ async function buildCommand(folder: string): Promise<void> {
   writeFileSync(join(folder, 'package.json'), manifest.replace(/"\.\/dist\/(.*?)\.js"/g, '"./src/$1.ts"'));
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
   const entryPoints = [join(folder, 'src/tools/cli/bin.ts')];
-  const options = { bundle: true, format: 'esm', platform: 'node', target: 'es2023', packages: 'external' } as const;
+  const options = { bundle: true, format: 'esm', platform: 'node', target: 'node26', packages: 'external' } as const;
   await build({ entryPoints, outfile: join(folder, COMMAND), ...options });
 }
 

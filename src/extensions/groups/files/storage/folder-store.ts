@@ -27,10 +27,9 @@ import { makeDirectory } from '../../../../base/util/mkdir.ts';
 import { open, rename, retryWhileHeld, rm } from '../../../../base/util/retry-while-held.ts';
 import { syncDirectoryAsync } from '../../../../base/util/sync-directory.ts';
 import { syncFile } from '../../../../base/util/sync-file.ts';
-import { HearsayError } from '../../../../base/errors.ts';
 import { readHex, writeHex } from '../../../../base/ids.ts';
 import { lend } from '../../../../base/util/buffer-pool.ts';
-import { isFile, MAX_FILE_BYTES, sizeOf } from '../attachment.ts';
+import { isFile, sizeOf } from '../attachment.ts';
 import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, lengthOf } from '../chunk-layout.ts';
 import { US, type StoredFile } from './file-eviction.ts';
 import { closed } from '../file-errors.ts';
@@ -336,10 +335,7 @@ class Folder implements FileStore {
   }
 
   async blob(file: string, type: string): Promise<Blob> {
-    const blob = await openAsBlob(this.pathOf(file), { type });
-    if (blob.size === sizeOf(file) || sizeOf(file) < MAX_FILE_BYTES) return blob;
-    const message = 'This version of Node cannot make a Blob of 4 GiB. Use path() or stream().';
-    throw new HearsayError('HEARSAY_TOO_LARGE', { field: 'file', message, value: sizeOf(file) });
+    return openAsBlob(this.pathOf(file), { type });
   }
 
   pathOf(file: string): string {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   MAX_ADMITTED,
   type SignedV1Statement,
@@ -190,27 +190,27 @@ test('each removal brings a secret that members need, the same ones for all', ()
   expect(roster.secrets).toEqual(['11', '22']);
 });
 
-test('any order of statements, in any portions, gives the same members', () => {
+test('any order of statements, in any portions, gives the same members', async () => {
   const devices = [ANN, BOB, CAT, DAN, EVE, PHONE];
   const device = fc.constantFrom(...devices);
   const step = fc.record({ by: device, device, isOwn: fc.boolean(), isRemoval: fc.boolean() });
-  fc.assert(
-    fc.property(fc.array(step, { maxLength: 25 }), fc.infiniteStream(fc.nat()), (steps, random) => {
+  await fc.assert(
+    fc.property(fc.array(step, { maxLength: 25 }), fc.iterator(fc.nat()), (steps, random) => {
       const history: SignedV1Statement[] = [];
       const roster = new DraftingRoster(ANN);
       for (const { by, device: whom, isOwn, isRemoval } of steps) {
         const next = isRemoval ? remove(roster, by, whom) : add(by, whom, isOwn);
         history.push(next);
         // Some members say things before they have heard the latest.
-        if (random.next().value % 3 > 0) roster.learn(history);
+        if (random.next().value! % 3 > 0) roster.learn(history);
       }
       const shuffled = history
-        .map((one) => [random.next().value, one] as const)
+        .map((one) => [random.next().value!, one] as const)
         .sort(([a], [b]) => a - b)
         .map(([, one]) => one);
       const [one, two] = [new DraftingRoster(ANN), new DraftingRoster(ANN)];
       one.learn(history);
-      const half = random.next().value % (history.length + 1);
+      const half = random.next().value! % (history.length + 1);
       for (const part of [shuffled.slice(0, half), shuffled.slice(half)]) two.learn(part);
       // As members do: whoever lacks something gets it from the other.
       for (let i = 0; i < 10; i += 1) {
