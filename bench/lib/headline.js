@@ -1,6 +1,7 @@
 /** Measures the headline ratios with which BENCHMARKS.md opens, and writes their table and chart. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { chart } from './chart.js';
+import { DURABILITY_VARIABLE } from './durability.js';
 import { MAX_FOREIGN_SHARE } from './machine.js';
 import { parseOptions } from './options.js';
 import { ratiosOf, ratioTable } from './ratios.js';
@@ -97,6 +98,7 @@ function figure(work, api, column, unit) {
  * @returns {Promise<boolean>} whether everything was measured
  */
 export async function writeHeadline(say) {
+  process.env[DURABILITY_VARIABLE] = 'process';
   if (!readFileSync(PAGE, 'utf8').includes(BY_HAND)) throw new Error(`BENCHMARKS.md has no heading "${BY_HAND}".`);
   /** @type {Ratios[]} */
   const rows = [];
@@ -115,11 +117,11 @@ export async function writeHeadline(say) {
   const page = readFileSync(PAGE, 'utf8');
   const parts = [
     '# Benchmarks',
-    `Each ratio is hearsay's cost divided by a peer's on the same work, so lower is better. The systems took turns, ${REPETITIONS} times. A figure is the median, with the smallest and largest value in brackets, and a ratio compares the runs of one turn.`,
+    `Each ratio is hearsay's cost divided by a peer's on the same work, so lower is better. No system syncs here, so hearsay has \`durability: 'process'\` in Node. A tab has its default, and syncs. [Syncs](#syncs) compares the default. The systems took turns, ${REPETITIONS} times. A figure is the median, with the smallest and largest value in brackets, and a ratio compares the runs of one turn.`,
     ratioTable(rows),
     `![The ratios of the table, each with its spread](${CHART})`,
     `"Other load" is the median share of the machine that other processes used during a run. ${stateOf(rows)}`,
-    `\`npm run bench -- headline\` measures these rows again, and writes the table and the chart. To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](#bottlenecks) has the reasons.`,
+    `\`npm run bench -- headline\` measures these rows again, and writes the table and the chart. To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Add \`--durability process\`. Without \`--systems\`, all peers run. [What bounds these figures](#bottlenecks) has the reasons.`,
     '## The systems',
     `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes in floods with \`withGossip\`, and 100 bytes of text elsewhere. In [a request and its answer](#a-request-and-its-answer), only hearsay encrypts. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
     await setups(SYSTEMS),
