@@ -2,8 +2,8 @@
  * Starts child processes, for tests of kills, locks, real peers and examples.
  *
  * A fixture is a module such as test/store/fixtures/hold.ts. It can import anything from src/, and talks to its test
- * through parent.ts. Everything is transpiled once in a run, since Node would strip the types anew in each process. After the tests of a
- * file, running processes are killed.
+ * through parent.ts. Everything is transpiled once in a run, since Node would strip the types anew in each
+ * process. After the tests of a file, running processes are killed.
  *
  * `NODE_OPTIONS=--enable-source-maps npm test -- …` shows the lines of the sources in their errors. It costs each
  * process a tenth of its start.

@@ -70,11 +70,8 @@ export function hostEffect(effect: GossipEffect<Body>, bowl: Bowl): Effect {
       return save(HELD_KEYS.of(effect.id), heldValue(effect));
     case 'ForgetHeld':
       return forget(HELD_KEYS.of(effect.id));
-    case 'SaveQuarantined': {
-      const { id, order, from, body, mayHaveHops } = effect;
-      const hops = Math.max(bowl.seen(id)?.hops ?? 0, mayHaveHops ? 1 : 0);
-      return save(QUARANTINE_KEYS.of(id), { order, from, hops, rumor: bytesOf(body) });
-    }
+    case 'SaveQuarantined':
+      return saveQuarantined(effect, bowl);
     case 'ForgetQuarantined':
       return forget(QUARANTINE_KEYS.of(effect.id));
     case 'SaveConfig':
@@ -82,6 +79,12 @@ export function hostEffect(effect: GossipEffect<Body>, bowl: Bowl): Effect {
     default:
       return rumorEffect(effect, bowl);
   }
+}
+
+function saveQuarantined(effect: Extract<GossipEffect<Body>, { type: 'SaveQuarantined' }>, bowl: Bowl): Effect {
+  const { id, order, from, body, mayHaveHops } = effect;
+  const hops = Math.max(bowl.seen(id)?.hops ?? 0, mayHaveHops ? 1 : 0);
+  return save(QUARANTINE_KEYS.of(id), { order, from, hops, rumor: bytesOf(body) });
 }
 
 type RumorEffect = Extract<
