@@ -67,12 +67,9 @@ function textOf(units: Uint8Array | Uint16Array): string {
 function bytesOf(text: string, encoding: Encoding = 'utf8'): ArrayLike<number> {
   if (encoding === 'utf8') return encoder.encode(text);
   if (encoding === 'utf16le') return new Uint8Array(Uint16Array.from(unitsOf(text)).buffer);
-  // As in Node, latin1, hex and base64 read only the low byte of each UTF-16 code unit.
-  const low = Uint8Array.from(unitsOf(text));
-  if (encoding === 'latin1') return low;
-  const letters = textOf(low);
-  if (encoding === 'hex') return letters.match(/[0-9a-f]{2}/giy)?.map((pair) => parseInt(pair, 16)) ?? [];
-  const digits = letters
+  if (encoding === 'latin1') return Uint8Array.from(unitsOf(text));
+  if (encoding === 'hex') return text.match(/[0-9a-f]{2}/giy)?.map((pair) => parseInt(pair, 16)) ?? [];
+  const digits = text
     .split('=')[0]!
     .replaceAll('-', '+')
     .replaceAll('_', '/')
