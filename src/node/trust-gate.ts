@@ -53,6 +53,6 @@ function trustLost(): HearsayError {
   return new HearsayError('HEARSAY_UNREACHABLE', {
     field: 'trust',
     message:
-      "This node stays offline (`trust-lost`), since damage may have undone blocks, partings or saved configs. Check its friends, blocks, invites and each app's config, and then call `node.pals.confirmTrust()`, or run `hearsay pals confirm`.",
+      "This node stays offline (`trust-lost`), since damage may have undone blocks, partings, removals or saved configs. Check its friends, blocks, invites, devices, each group's members and each app's config, and then call `node.pals.confirmTrust()`, or run `hearsay pals confirm`.",
   });
 }

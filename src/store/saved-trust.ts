@@ -1,16 +1,18 @@
 /**
  * A copy in RAM of the saved values that decide whom the node trusts: the pals agent's friends, labels, blocks and
- * invites, and each app's gossip config. Without one of them, an earlier value or a default in the code would apply,
- * which may tell more people. It refills a database that a browser has wiped, and feeds the copy on disk.
+ * invites, each app's gossip config, and the members of its groups. Without one of them, an earlier value or a default
+ * in the code would apply, which may tell more people. It refills a database that a browser has wiped, and feeds the
+ * copy on disk.
  */
 import { assert } from '../base/errors.ts';
 import { UNCONFIRMED } from '../base/unconfirmed-trust.ts';
 import { wipedMarker, type AgentNumbers } from './agent-state-persistence.ts';
 import { put, type Operation } from './database/abstract-level-operations.ts';
-import { agentKey, agentOf, AgentPart, agentPart, isKeyOf, kindOf } from './database/key-layout.ts';
+import { agentKey, agentOf, AgentPart, endsLike, isKeyOf, savedName } from './database/key-layout.ts';
 import type { CommitBatch } from './commit-batch.ts';
 import type { Journal, Written } from './journal/journal-interface.ts';
 import type { JournalRecord } from './journal/record-format.ts';
+import { GROUPS, markGroupsRestored, SavedMembership } from './saved-membership.ts';
 import type { CommitCallback } from './store.ts';
 import type { TrustCopy } from './trust-copy.ts';
 import { nameOf } from './journal/write-behind.ts';
@@ -35,8 +37,8 @@ interface LoadedStore {
 }
 
 export class SavedTrust {
-  /** The last bytes of each config's name, which rule out most keys without decoding them. */
-  readonly #endings = CONFIGS.map((name) => agentKey('', AgentPart.saved, name).slice(-8));
+  readonly #mayBeConfig = endsLike(CONFIGS);
+  readonly #membership = new SavedMembership();
   readonly #isOfPals = isKeyOf(PALS);
   readonly #numbers: AgentNumbers;
   readonly #entries = new Map<string, Operation>();
@@ -87,6 +89,8 @@ export class SavedTrust {
     // The database must list each agent that has trust, or the agent's start would not read it.
     const unlisted = agentsOf([...this.#entries.values(), ...changes]).filter((agent) => !this.#numbers.knows(agent));
     const operations = [...changes, ...unlisted.map((agent) => wipedMarker(agent, this.#numbers))];
+    const mayLackMessages = copy !== undefined && (wasDamaged || repairs.length > 0);
+    if (mayLackMessages && this.#numbers.knows(GROUPS)) operations.push(markGroupsRestored());
     for (const one of operations) store.load(one.key, valueOf(one));
     if (operations.length > 0)
       await new Promise<void>((resolve, reject) =>
@@ -127,8 +131,7 @@ export class SavedTrust {
 
   #covers(key: Uint8Array): boolean {
     const isOfPals = this.#isOfPals(key);
-    if (!isOfPals && !this.#endings.some((end) => end.every((byte, at) => key.at(at - end.length) === byte)))
-      return false;
+    if (!isOfPals && !this.#mayBeConfig(key)) return this.#membership.covers(key);
     return isLimit(key) || (isOfPals && GRANTS.some((prefix) => savedName(key).startsWith(prefix)));
   }
 }
@@ -148,13 +151,6 @@ export function isConfig(key: Uint8Array): boolean {
 
 function unconfirmed(): Operation {
   return put(agentKey(PALS, AgentPart.saved, UNCONFIRMED), Uint8Array.of(CBOR_TRUE));
-}
-
-/** @returns `''` for any key but that of a saved value */
-function savedName(key: Uint8Array): string {
-  if (kindOf(key) !== 'agents') return '';
-  const { part, name } = agentPart(agentOf(key), key);
-  return part === AgentPart.saved ? name : '';
 }
 
 function agentsOf(puts: readonly Operation[]): readonly string[] {

@@ -25,17 +25,20 @@ import type { Operation } from './database/abstract-level-operations.ts';
 import { CHECKSUM_BYTES, withChecksum, withoutChecksum } from './database/checksum.ts';
 import { encodeRecord, readRecords } from './journal/record-format.ts';
 import { nameOf } from './journal/write-behind.ts';
+import { SavedMembership } from './saved-membership.ts';
 import { isConfig } from './saved-trust.ts';
 import type { LoadedTrust, TrustCopy, TrustEntries, TrustRecovery } from './trust-copy.ts';
 import { areSame, recoverTrust, type CopiedTrust } from './trust-recovery.ts';
 
 const FILE_NAME = 'db.trust';
 /** The header's checksum covers it, so a file of another format counts as missing. */
-const FORMAT: Uint8Array = Buffer.from('hearsay-trust-1');
+const FORMAT: Uint8Array = Buffer.from('hearsay-trust-2');
 const FIELD_BYTES = 49;
 const HEADER_BYTES: number = FIELD_BYTES + CHECKSUM_BYTES;
 /** The file is written anew once it has twice as many changes as entries, and this many more (our choice). */
 const SPARE_CHANGES = 256;
+/** The same for its bytes, since each change of a membership log holds the whole log. */
+const SPARE_BYTES: number = 2 ** 20;
 const NOTHING = new Uint8Array(0);
 
 /** The records of a valid file. */
@@ -62,7 +65,10 @@ class TrustFile implements TrustCopy {
   readonly #dir: string;
   readonly #isSynced: boolean;
   readonly #failed: (cause: unknown) => void;
+  readonly #membership = new SavedMembership();
   #found: CopiedTrust | undefined;
+  /** The size of the entries when the file was read, or last written anew. */
+  #entryBytes: number;
   /** `undefined` if the file must be written anew. */
   #extent: Extent | undefined;
   #incarnation = '';
@@ -74,6 +80,7 @@ class TrustFile implements TrustCopy {
     this.#isSynced = isSynced;
     this.#failed = failed;
     this.#found = found;
+    this.#entryBytes = bytesOf(found?.entries.values() ?? []);
     this.#hadEntries = (found?.length ?? 0) > 0;
     this.#extent = found && { length: found.length, crc: found.crc, changes: found.changes };
   }
@@ -87,9 +94,10 @@ class TrustFile implements TrustCopy {
   }
 
   write(changes: readonly Operation[], all: TrustEntries, end: number): Promise<void> | undefined {
-    const isWasteful = (this.#extent?.changes ?? 0) > 2 * all.size + SPARE_CHANGES;
-    // Only an erasure deletes an app's config, and it must leave no trace.
-    const erases = changes.some(({ type, key }) => type === 'del' && isConfig(key));
+    const { changes: count, length } = this.#extent ?? EMPTY;
+    const isWasteful = count > 2 * all.size + SPARE_CHANGES || length > 2 * this.#entryBytes + SPARE_BYTES;
+    // An erased app or group must leave no trace.
+    const erases = changes.some(({ type, key }) => type === 'del' && (isConfig(key) || this.#membership.covers(key)));
     if (isWasteful || erases) this.#extent = undefined;
     return this.#write(changes, all, end, false);
   }
@@ -102,6 +110,7 @@ class TrustFile implements TrustCopy {
     const isNew = this.#extent === undefined;
     const before = this.#extent ?? EMPTY;
     const operations = isNew ? [...all.values()] : changes;
+    if (isNew) this.#entryBytes = bytesOf(operations);
     const added =
       operations.length === 0 ? NOTHING : concat(encodeRecord({ operations, ids: NOTHING, rumors: [] }, 0).pieces);
     const extent = {
@@ -148,6 +157,12 @@ class TrustFile implements TrustCopy {
       // The failure of the write is reported.
     }
   }
+}
+
+function bytesOf(entries: Iterable<Operation>): number {
+  let bytes = 0;
+  for (const one of entries) bytes += one.key.length + (one.type === 'put' ? one.value.length : 0);
+  return bytes;
 }
 
 function writeAll(fd: number, bytes: Uint8Array, position: number): void {

@@ -23,7 +23,7 @@ export function recoverTrust(loaded: LoadedTrust, copy: CopiedTrust | undefined)
   if (copy === undefined) return { repairs: [], isLost: wasDamaged };
   const isMissingLimit = ({ key }: Operation): boolean => isLimit(key) && !loaded.entries.has(nameOf(key));
   const changes = differences(loaded.entries, copy.entries);
-  // A new database begins without friends and invites, since peers take it for a reset.
+  // A new database begins without friends, invites and groups, since peers take it for a reset.
   if (copy.incarnation !== loaded.incarnation)
     return { repairs: changes.filter(isMissingLimit), isLost: wasDamaged && !loaded.isEmpty };
   if (loaded.end > copy.end && !wasDamaged) return { repairs: [], isLost: false };

@@ -104,6 +104,12 @@ test('the file does not grow with the history of an entry', async () => {
   expect(size).toBeLessThan(statSync(path).size);
 });
 
+test('the file does not grow with the history of a large entry', async () => {
+  const roll = put(agentKey(`group/${'0'.repeat(48)}`, AgentPart.saved, 'roll'), new Uint8Array(100_000));
+  await write(Array.from({ length: 100 }, () => [roll]));
+  expect(statSync(path).size).toBeLessThan(1_500_000);
+});
+
 test('the config of an erased app leaves no trace in the file', async () => {
   const key = agentKey('secret-app', AgentPart.saved, '/~/gossip/config');
   await write([[put(key, Uint8Array.of(1))], [block('cat')]]);

@@ -213,6 +213,19 @@ export function agentPart(agent: string, key: Uint8Array): { readonly part: numb
   return { part: key[head] ?? 0xff, name: readText(key, head + 1) };
 }
 
+/** @returns `''` for any key but that of a saved value */
+export function savedName(key: Uint8Array): string {
+  if (kindOf(key) !== 'agents') return '';
+  const { part, name } = agentPart(agentOf(key), key);
+  return part === AgentPart.saved ? name : '';
+}
+
+/** Returns a test of a key's last bytes, which rules out most saved values of other names without decoding them. */
+export function endsLike(names: readonly string[]): (key: Uint8Array) => boolean {
+  const endings = names.map((name) => agentKey('', AgentPart.saved, name).slice(-8));
+  return (key) => endings.some((end) => end.every((byte, at) => key[key.length - end.length + at] === byte));
+}
+
 /** Writes big-endian without a `DataView`, whose read of `buffer` makes V8 move a short array off its heap. */
 export function writeUint32(into: Uint8Array, at: number, value: number): void {
   for (let i = 0; i < 4; i += 1) into[at + i] = value >>> (24 - 8 * i);

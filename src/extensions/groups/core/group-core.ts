@@ -149,6 +149,9 @@ export class GroupCore extends CoreComponents {
   /** At a protocol upgrade, copies the values that the group had saved under the previous version's topic. */
   adopt(saved: ReadonlyMap<string, unknown>): void {
     for (const [key, value] of saved) if (isAdopted(key)) this.event.save(key, value);
+    // Damage may have undone an earlier copy, and the store then has restored these two, with the removals since.
+    for (const key of ['roll', 'secrets'].filter((one) => this.saved.has(one) && saved.has(one)))
+      this.event.save(key, [saved.get(key), this.saved.get(key)].flat());
   }
 
   /** Merges statements and messages from elsewhere, mostly from the previous topic after an upgrade. */

@@ -85,7 +85,7 @@ export interface SavedGroup extends GroupCredentials {
   readonly isAwaited?: boolean | undefined;
   /** Set if this device has been in the group before, and left. Copied here when it joins again. */
   readonly past?: PastMembership;
-  /** True if the node has started from a copy of its data directory since the group was last opened. */
+  /** True if the node has started from a copied or repaired data directory since the group was last opened. */
   readonly isRestored?: boolean;
   /** The group may have unconfirmed data, so the node starts the group by itself. */
   readonly hasUnsent?: boolean;
@@ -197,7 +197,7 @@ export interface GroupRegistryPort {
   }>;
 }
 
-/** The prefix of the storage keys of saved groups. */
+/** The prefix of the storage keys of saved groups. store/saved-membership.ts repeats the keys that decide trust. */
 export const GROUP = 'group/';
 /** The prefix of the keys of pending leaves. */
 export const PENDING_LEAVE = 'farewell/';

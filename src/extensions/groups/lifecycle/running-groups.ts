@@ -419,7 +419,7 @@ export class RunningGroups {
     handle.warn({
       name: 'restored',
       reason:
-        'this node runs on a copy of its directory, such as a backup. Newer data are missing until a member who has them is online',
+        'this node runs on a copy of its directory, such as a backup, or on a repaired one. Newer data may be missing until a member who has them is online',
     });
     this.#registry.change(handle.name, { isRestored: undefined }).catch(() => undefined);
   }
