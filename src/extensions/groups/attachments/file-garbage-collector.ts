@@ -17,6 +17,7 @@ import { fileHashesIn, hashOfFile } from '../files/file-hashes-in.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
 import { DISCARDED_FILES, ERASED_FILES } from '../core/group-storage.ts';
 import type { DiscardedFile } from '../messages/erasure/dropped-files.ts';
+import { idOf } from '../messages/message-log.ts';
 
 /** The key prefix of the notes. The id of the message follows it. */
 const ERASED = 'erased/';
@@ -95,8 +96,8 @@ export class FileGarbageCollector {
       files.set(file, { file, keys: [...keys, key], isOurs: isOurs || isOurUse });
     };
     for (const use of this.#lostUsesOf(messages.flatMap(([, named]) => named))) add(use.attachment, this.#isOurs(use));
-    const discarded = this.#port.saved(DISCARDED_FILES) as Readonly<Record<string, DiscardedFile>>;
-    const unnamed = Object.values(discarded).filter(({ file }) => !this.#isNamed(file));
+    const discarded = this.#discarded;
+    const unnamed = [...discarded.values()].filter(({ file }) => !this.#isNamed(file));
     for (const one of unnamed) add(one, one.isOthers !== true);
     const ids = messages.map(([id]) => id);
     const spent = [...files.values()].flatMap(({ keys }) => keys.map((key) => key.slice(0, SPENT_CHARACTERS)));
@@ -105,9 +106,23 @@ export class FileGarbageCollector {
       const more = spent.length > 0 ? { [SPENT]: this.#spent } : {};
       this.#note(ids, HERE, more);
       this.#release(unnamed.filter(({ isAtKeepers }) => isAtKeepers));
-      this.#delete(Object.keys(discarded), more);
+      this.#delete(
+        [...this.#discarded.keys()].filter((key) => discarded.has(key)),
+        more,
+      );
     };
     return { files: [...files.values()], done };
+  }
+
+  /**
+   * The discarded files by their keys, without those whose entry is still in the index. The index learns of a dropped
+   * entry only once that is on disk, and until then would take the entry for another use of the file.
+   */
+  get #discarded(): ReadonlyMap<string, DiscardedFile> {
+    const saved = this.#port.saved(DISCARDED_FILES) as Readonly<Record<string, DiscardedFile>>;
+    const isDue = ({ file, entry: id }: DiscardedFile): boolean =>
+      this.#index.usesOf(file).every(({ entry }) => idOf(entry.author, entry.number) !== id);
+    return new Map(Object.entries(saved).filter(([, one]) => isDue(one)));
   }
 
   /** The next files of this user to delete at a keeper. Call `done` once they are deleted. */

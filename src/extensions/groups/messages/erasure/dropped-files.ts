@@ -15,6 +15,8 @@ export interface DiscardedFile extends Attachment {
   readonly isOthers?: boolean;
   /** Whether this user's copies at keepers go, too. */
   readonly isAtKeepers?: boolean;
+  /** The id of the entry that named the file. */
+  readonly entry?: string;
 }
 
 interface PrunedEntry {
@@ -41,7 +43,8 @@ export class DroppedFiles {
   }
 
   revoked(entry: Entry): void {
-    for (const file of filesOf(entry)) this.#discard({ ...file, isOthers: true });
+    const id = idOf(entry.author, entry.number);
+    for (const file of filesOf(entry)) this.#discard({ ...file, isOthers: true, entry: id });
   }
 
   /** The files stay, since they may be the last copies. */
@@ -61,7 +64,8 @@ export class DroppedFiles {
     for (const [key, { author, message, files }] of this.#pruned) {
       if (message !== id) continue;
       const isOurs = members.members.get(author)?.person === members.members.get(our)?.person;
-      for (const file of files) this.#discard({ ...file, isOthers: !isOurs, isAtKeepers: isOurs });
+      const entry = key.slice(PRUNED.length);
+      for (const file of files) this.#discard({ ...file, isOthers: !isOurs, isAtKeepers: isOurs, entry });
       this.#forget(key);
     }
   }
