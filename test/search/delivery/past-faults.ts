@@ -53,6 +53,9 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
     steps: [
       { do: 'say', by: 'Ann', hasty: true, stays: true, briefMs: 300 },
       { do: 'say', by: 'Ann', hasty: true, stays: true, extra: true, atOnce: 2, briefMs: 300 },
+      // The kill interrupts this update, so the next start has the old version.
+      { do: 'update', by: 'Bob', version: 'whole' },
+      { do: 'visit', by: 'Bob' },
       { do: 'update', by: 'Bob', version: 'whole' },
     ],
   },
