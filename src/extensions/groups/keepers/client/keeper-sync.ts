@@ -47,6 +47,7 @@ import {
   chainOf,
   comesNext,
   deltaEndingWith,
+  doubtUnmarked,
   hasSomething,
   isBehind,
   isFinished,
@@ -315,7 +316,10 @@ export class KeeperSync {
       // Refetch a changed chain's summary, except in an old store, where a removed member could have written it.
       if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
-    if (isFresh) this.#refillMailboxes(store);
+    if (isFresh) {
+      doubtUnmarked(store);
+      this.#refillMailboxes(store);
+    }
     for (const chain of [...store.chains.values()]) {
       // A keeper may delete a store from before a key rotation, which is no fault.
       if (!store.isOld && chain.read[0] > stateOf(store, chain)[0]) this.#accuse(store, chain, 'lost', nowMs);

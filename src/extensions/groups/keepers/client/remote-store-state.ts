@@ -335,6 +335,14 @@ export function markIncomplete(chain: RemoteChain): void {
   chain.isDone = false;
 }
 
+/** Call it with a link's first state. A keeper that was damaged since the last link may have withdrawn summaries. */
+export function doubtUnmarked(store: RemoteStore): void {
+  for (const chain of store.chains.values()) {
+    const [last, , mark] = stateOf(store, chain);
+    if (last > 0 && mark === '') markIncomplete(chain);
+  }
+}
+
 /** Pauses all requests for the chain, after a request has timed out or was refused, or uploaded data went missing. */
 export function backOff(chain: RemoteChain, nowMs: number): void {
   chain.restUntilMs = nowMs + nextBackoffMs(chain, nowMs);
