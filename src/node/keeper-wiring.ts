@@ -31,7 +31,8 @@ export async function runKeepers(
       ? { ...(givenName() !== undefined && { name: givenName() }), addresses: networkLayer.addresses }
       : {};
   if (keep) {
-    const { keeperForMembers, keeperOn } = await loadKeeper();
+    const { auditAfterDamage, keeperForMembers, keeperOn } = await loadKeeper();
+    await auditAfterDamage(store);
     if (storeForAnybody === undefined) await run(KEEPER, keeperOn(store, { isFriend, devicesOf, about }));
     await run(MEMBERS, keeperForMembers(store, stores));
   }

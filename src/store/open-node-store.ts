@@ -5,6 +5,7 @@ import type { NodeLimits } from '../base/limits.ts';
 import { isDamage, rootCause } from './database/abstract-level-operations.ts';
 import { joined, rescued, type Rescue } from './database/corruption-report.ts';
 import type { StoreLocation } from './database/open-database.ts';
+import { requestAudits } from './keeper/due-audits.ts';
 import { openStore, type StoreOptions } from './open-store.ts';
 import type { Store } from './store.ts';
 
@@ -40,6 +41,7 @@ export async function openNodeStore(
     if (typeof earlier === 'object') damaged(rescued(earlier));
     const [first] = rescues;
     if (first === undefined) return store;
+    await requestAudits(store);
     if (options.reportsLater === true) await repairMarker?.finish(joined(rescues, first.outcome));
     else repairMarker?.clear();
     return store;

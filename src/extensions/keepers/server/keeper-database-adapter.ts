@@ -1,9 +1,10 @@
 /** Stores a keeper's data in the database of its node. Browser tabs never load this file. */
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
+import { auditIfDue } from '../../../store/keeper/due-audits.ts';
 import type { Store } from '../../../store/store.ts';
 import type { Agent } from '../../../base/agent.ts';
-import { keeperAgent, type KeeperDisk, type KeeperPort } from './keeper-agent.ts';
-import { KEPT } from './keeper-stores.ts';
+import { KEEPER_STORE_LIMITS, keeperAgent, type KeeperDisk, type KeeperPort } from './keeper-agent.ts';
+import { KeeperStores, KEPT } from './keeper-stores.ts';
 import type { MemberHostedStores } from './member-hosted-stores.ts';
 
 /** Like {@link KEPT}, for the data of members. */
@@ -20,6 +21,19 @@ export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'a
 export function keeperForMembers(store: Store, stores: Pick<MemberHostedStores, 'mayUse'>): Agent {
   const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
   return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, storeId) => stores.mayUse(peer, storeId) });
+}
+
+/** Call it before either keeper runs. */
+export function auditAfterDamage(store: Store): Promise<void> {
+  return auditIfDue(store, 'friends', async () => {
+    for (const name of [KEPT, KEPT_FOR_MEMBERS]) {
+      const disk = keeperDisk(store, name);
+      const records = await disk.load();
+      const changes = new KeeperStores(KEEPER_STORE_LIMITS, records).audit();
+      // Even an empty write restores the agent's name, without which the next load would find no records.
+      if (records.length > 0) await disk.write(changes, changes.length > 0);
+    }
+  });
 }
 
 export function keeperDisk(store: Pick<Store, 'scanAgent' | 'readValues' | 'append'>, name: string = KEPT): KeeperDisk {

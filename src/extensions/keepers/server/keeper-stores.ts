@@ -10,10 +10,12 @@ import { maxBy, ofLargestOwner } from '../../../base/util/fair-eviction.ts';
 import {
   advanced,
   firstToRead,
+  isIntact,
   isNewUse,
   newChain,
   refusalOfPut,
   stateOfChain,
+  withoutClaim,
   type ChainPosition,
 } from './store-rules.ts';
 import { FILE_CHAIN, type Put, type KeeperStoreState } from '../wire.ts';
@@ -93,6 +95,8 @@ export class KeeperStores {
   /** The writes of the current call, which it returns. */
   #changes: KeeperWrite[] = [];
   readonly #changed = new Map<Chain, KeeperStore>();
+  /** The keys of the loaded records whose store or chain was lost to damage. */
+  readonly #strays: string[] = [];
 
   /** `saved` may be in any order. `personOf` names a device's owner: a person's devices share one quota. */
   constructor(limits: KeeperStoreLimits, saved: readonly KeeperRecord[] = [], personOf: PersonOf = (device) => device) {
@@ -104,9 +108,15 @@ export class KeeperStores {
     for (const { key, value } of stores) this.#add(key.split('/')[1]!, value as SavedKeeperStore);
     for (const { key, value } of chains) {
       const [, id, name] = key.split('/');
-      this.#begin(this.#stores.get(id!)!, name!, positionIn(value as SavedChain));
+      const store = this.#stores.get(id!);
+      if (store === undefined) this.#strays.push(key);
+      else this.#begin(store, name!, positionIn(value as SavedChain));
     }
-    for (const { key, bytes } of summaries) this.#summarize(...this.#at(key), bytes);
+    for (const { key, bytes } of summaries) {
+      const place = this.#at(key);
+      if (place === undefined) this.#strays.push(key);
+      else this.#summarize(...place, bytes);
+    }
     this.#restore(items);
   }
 
@@ -121,16 +131,39 @@ export class KeeperStores {
       found.push([Number(key.slice(end + 1)), bytes]);
     }
     for (const [key, found] of byChain) {
-      const [store, chain] = this.#at(key);
-      for (const [number, bytes] of found.sort(([a], [b]) => a - b)) this.#addItem(store, chain, number, bytes);
+      const [store, chain] = this.#at(key) ?? [];
+      for (const [number, bytes] of found.sort(([a], [b]) => a - b))
+        if (store === undefined || chain === undefined) this.#strays.push(`${key}/${number}`);
+        else this.#addItem(store, chain, number, bytes);
     }
   }
 
   /** The store and the chain that a database key names. */
-  #at(key: string): readonly [KeeperStore, Chain] {
+  #at(key: string): readonly [KeeperStore, Chain] | undefined {
     const [, id, name] = key.split('/');
-    const store = this.#stores.get(id!)!;
-    return [store, store.chains.get(name!)!];
+    const store = this.#stores.get(id!);
+    const chain = store?.chains.get(name!);
+    return store && chain && [store, chain];
+  }
+
+  /** Withdraws what the loaded records claim and cannot serve, after damage. @returns the writes for the disk */
+  audit(): readonly KeeperWrite[] {
+    this.#changes = this.#strays.splice(0).map((key) => ({ key, value: undefined }));
+    for (const store of [...this.#stores.values()]) {
+      const damaged = [...store.chains.values()].filter((chain) => !isIntact(chain, [...chain.items.keys()]));
+      // A part of a file is of no use, and its closed store would refuse the rest.
+      if (damaged.length > 0 && store.chains.size === 1 && store.chains.has(FILE_CHAIN)) this.#remove(store);
+      else for (const chain of damaged) this.#withdrawClaim(store, chain);
+    }
+    this.#changed.clear();
+    return this.#changes;
+  }
+
+  #withdrawClaim(store: KeeperStore, chain: Chain): void {
+    for (const number of [...chain.items.keys()]) if (number > chain.last) this.#drop(store, chain, number);
+    Object.assign(chain, withoutClaim(chain), { neededBytes: 0 });
+    this.#summarize(store, chain, 0);
+    this.#changes.push({ key: `summary/${store.id}/${chain.name}`, value: undefined }, savedChain(store, chain));
   }
 
   get count(): number {
@@ -277,8 +310,7 @@ export class KeeperStores {
       chain.neededBytes = 0;
       for (const [number, bytes] of chain.items) if (number >= chain.whole) chain.neededBytes += bytes;
     }
-    const toSave: SavedChain = [chain.last, chain.tip, chain.mark, chain.whole, chain.wholeMs, chain.by];
-    this.#changes.push({ key: `chain/${path}`, value: toSave });
+    this.#changes.push(savedChain(store, chain));
     this.#changed.set(chain, store);
   }
 
@@ -411,6 +443,11 @@ export class KeeperStores {
 function saved({ id, by, usedMs, isClosed }: KeeperStore): KeeperWrite {
   const value: SavedKeeperStore = [by, usedMs, isClosed];
   return { key: `shelf/${id}`, value };
+}
+
+function savedChain({ id }: KeeperStore, { name, last, tip, mark, whole, wholeMs, by }: Chain): KeeperWrite {
+  const value: SavedChain = [last, tip, mark, whole, wholeMs, by];
+  return { key: `chain/${id}/${name}`, value };
 }
 
 export function positionIn([last, tip, mark, whole, wholeMs, by]: SavedChain): ChainPosition {

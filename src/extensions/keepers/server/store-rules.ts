@@ -7,6 +7,8 @@ export const DAY_MS: number = 24 * 60 * 60 * 1000;
 export const MAX_CHAINS = 512;
 /** How long items outlive their snapshot, so that a just-removed member cannot destroy unread ones. */
 export const REPLACED_MS: number = DAY_MS;
+/** The time of a snapshot that is still to come. JSON has no `Infinity`. */
+const NOT_YET_MS: number = Number.MAX_SAFE_INTEGER;
 
 /** A chain's state at a keeper, apart from sizes. */
 export interface ChainPosition {
@@ -39,13 +41,14 @@ export function refusalOfPut(
 /** A chain's position after an upload. @param tip the hash of the item */
 export function advanced(chain: ChainPosition, { item, mark, whole }: Put, tip: string, nowMs: number): ChainPosition {
   const last = item.length > 0 ? chain.last + 1 : chain.last;
+  const isRefill = chain.wholeMs === NOT_YET_MS && mark !== '' && last >= chain.whole;
   return {
     by: chain.by,
     last,
     tip: item.length > 0 ? tip : chain.tip,
     mark,
     whole: whole > 0 ? Math.max(1, last + 1 - whole) : chain.whole,
-    wholeMs: whole > 0 ? nowMs : chain.wholeMs,
+    wholeMs: whole > 0 || isRefill ? nowMs : chain.wholeMs,
   };
 }
 
@@ -56,6 +59,21 @@ export function stateOfChain(
   neededBytes: number,
 ): ChainState {
   return [last, tip, mark, neededBytes, first > whole];
+}
+
+/** Whether a chain has each item from its latest snapshot on, and none past its end. @param numbers of stored items */
+export function isIntact({ whole, last }: ChainPosition, numbers: readonly number[]): boolean {
+  const needed = numbers.filter((number) => number >= whole);
+  return needed.length === last + 1 - whole && needed.every((number) => number <= last);
+}
+
+/**
+ * The position of a damaged chain, whose summary the caller deletes. Without a mark and a summary, a member takes the
+ * chain to hold nothing, and appends all that it has. That counts as a snapshot. The remaining items may be the only
+ * copies, so they stay until it has come.
+ */
+export function withoutClaim({ last }: ChainPosition): Pick<ChainPosition, 'mark' | 'whole' | 'wholeMs'> {
+  return { mark: '', whole: last + 1, wholeMs: NOT_YET_MS };
 }
 
 /** Where a read after `number` begins: at the start if the chain has not reached that number, as after a loss. */
