@@ -295,9 +295,11 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
     node.pals,
     {
       block: [required(bob), openOptions({ forget: flag })],
+      confirmTrust: [],
       forgotten: [],
       blocked: [],
       invite: [openOptions({ people: optional(), ttlMs: optional() })],
+      isTrustLost: [],
       leeches: [],
       lists: [],
       meet: [required(bob), optional()],

@@ -6,11 +6,15 @@ import { turn } from '../support/until.ts';
 
 /** The work that `getActiveResourcesInfo` does not list, by its type in `async_hooks`. */
 const UNLISTED = /^(classic_level|SCRYPTREQUEST)/;
+/** `readFile` and `writeFile` share their type with listed requests, so their class tells them apart. */
+const UNLISTED_CLASS = /FileJob$/;
 const LISTED = /^(Immediate|FSReq|CloseReq)/;
 
 const pending = new Set<unknown>();
 const hook = createHook({
-  init: (id, type) => void (type !== 'PROMISE' && UNLISTED.test(type) && pending.add(id)),
+  init(id, type, _trigger, resource) {
+    if (type !== 'PROMISE' && (UNLISTED.test(type) || UNLISTED_CLASS.test(resource.constructor?.name))) pending.add(id);
+  },
   after: (id) => void pending.delete(id),
 });
 const { arrayBuffer } = Blob.prototype;
