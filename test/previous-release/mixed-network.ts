@@ -152,10 +152,13 @@ export class Device {
     await this.#network.until(this.node.close());
   }
 
-  async run<A extends index.Agent>(name: string, agent: A): Promise<index.AppOf<A>> {
-    const app = await this.#network.until(this.node.run(name, agent));
-    (app as index.App).events$.subscribe((event) => this.#note(event));
-    return app;
+  run<A extends index.Agent>(name: string, agent: A): Promise<index.AppOf<A>> {
+    // At once, as a program does: `until` returns only when the nodes are idle.
+    const watched = this.node.run(name, agent).then((app) => {
+      (app as index.App).events$.subscribe((event) => this.#note(event));
+      return app;
+    });
+    return this.#network.until(watched);
   }
 
   group<T = string>(name: string): Promise<index.Group<T>> {

@@ -1,5 +1,6 @@
 // Types flow from `events` into the operators and `received$`, and each form refuses what is not its own.
 import { EventEmitter } from 'node:events';
+import { EventEmitter as StrictEmitter } from 'eventemitter3';
 import { filter, map, pipe, Subject, throttleTime } from 'rxjs';
 import * as z from 'zod';
 import {
@@ -106,4 +107,4 @@ export const shared = <E extends EventSchemas>(target: EventPort, all: E) => wit
 new EventEmitter<{ move: [string, number]; score: [number]; local: [] }>() satisfies EmitterOf<typeof table>;
 emitter satisfies EmitterOf<typeof table>;
 new EventEmitter<{ chat: [number] }>() satisfies EmitterOf<typeof events>; // expect: TS1360
-new EventEmitter<{ talk: [string] }>() satisfies EmitterOf<typeof events>; // expect: TS1360
+new StrictEmitter<{ talk: [string] }>() satisfies EmitterOf<typeof events>; // expect: TS1360
