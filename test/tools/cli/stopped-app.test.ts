@@ -32,6 +32,7 @@ const OF_RUNNING: Readonly<Record<string, readonly string[]>> = {
   'pals block': [ID],
   'pals unblock': [ID],
   'pals blocked': [],
+  'pals confirm': [],
   'pals nearby': [],
   'config get': [],
   'config set': ['hops', '1'],

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, beforeAll, expect, test } from '@jest/globals';
 import pg from 'pg';
-import { PASSWORD, startPgBouncer } from '../../../../bench/lib/postgres.js';
+import { PASSWORD, startPgBouncer, startPostgres } from '../../../../bench/lib/postgres.js';
 import { Connections, type ConnectionOptions } from '../../../../src/tools/cli/relay/postgres/connections.ts';
 import { PostgresDatabase } from '../../../../src/tools/cli/relay/postgres/postgres-database.ts';
 import { newDatabase, postgres, sql, through } from '../../../support/postgres.ts';
-import { CERT, CRL, OTHER_CRL } from '../certificate.ts';
+import { AUTHORITY, CERT, CRL, ISSUED_CERT, ISSUED_KEY, OTHER_CRL, REVOKING_CRL } from '../certificate.ts';
 import { file } from '../processes.ts';
 import { pause, until } from '../../../support/until.ts';
 
@@ -143,10 +143,13 @@ test.each([
 });
 
 test('each revocation list in the file of sslcrl counts, and a file without the right one is refused', async () => {
-  const url = urlWith('relay', '127.0.0.1', 'sslmode=verify-full&sslrootcert=CA');
+  const server = await startPostgres({ cert: ISSUED_CERT, key: ISSUED_KEY });
+  cleanups.push(() => server.stop());
+  const url = `${server.url}?sslmode=verify-full&sslrootcert=${file('authority.pem', AUTHORITY)}`;
   const connectWith = (lists: string) => isEncrypted(`${url}&sslcrl=${file('crl.pem', lists)}`);
   expect(await connectWith(`${OTHER_CRL}# The second list\n${CRL}\n`)).toBe(true);
   for (const lists of [OTHER_CRL, '']) await expect(connectWith(lists)).rejects.toThrow(/CRL/);
+  await expect(connectWith(OTHER_CRL + REVOKING_CRL)).rejects.toThrow(/revoked/);
 });
 
 function message(type: string, body: string): Buffer {
