@@ -165,7 +165,7 @@ describe('names', () => {
     const missing = unnamed(used).filter((tag) => !protocol.includes(`"${tag}"`));
     // Only a node itself makes these: for the certificates and addresses of its transports, and for its own disk.
     expect(new Set(missing)).toEqual(
-      new Set(['hearsay/1 transport', 'hearsay/1 rtc', 'hearsay/1 mqtt call', 'hearsay/1 last network']),
+      new Set(['transport', 'rtc', 'mqtt call', 'last network', 'identity hash'].map((use) => `hearsay/1 ${use}`)),
     );
   });
 
