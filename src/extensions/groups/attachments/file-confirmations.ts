@@ -69,6 +69,8 @@ export class FileConfirmations {
 
   /** A failed write only leaves the file unconfirmed. */
   drop(file: string): void {
+    // A later entry may name the file again, and it then needs a new confirmation.
+    for (const name of this.#sought) if (name.startsWith(`${file} `)) this.#sought.delete(name);
     const shell = this.#shell();
     if (shell.core.unconfirmedData.files.has(file))
       shell.command(({ unconfirmedData }) => unconfirmedData.files.delete(file)).then(this.#dropped, () => undefined);
