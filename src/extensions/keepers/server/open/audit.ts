@@ -42,7 +42,11 @@ export async function audit(database: KeeperDatabase, signal?: AbortSignal): Pro
 /** @param content the keys of the head's content */
 function audited(path: string, head: Head, content: ReadonlySet<string>): Change | undefined {
   if ('boxes' in head) return withoutBoxes(path, head, ({ number }) => !content.has(boxKey(path, number)));
-  const found = Map.groupBy(content, (key) => key.split('/').at(-2) ?? '');
+  const found = new Map<string, string[]>();
+  for (const key of content) {
+    const name = key.split('/').at(-2) ?? '';
+    if (found.get(name)?.push(key) === undefined) found.set(name, [key]);
+  }
   const numbersIn = (name: string): number[] =>
     (found.get(name) ?? []).filter((key) => key !== summaryKey(path, name)).map((key) => Number(lastPartOf(key)));
   const isOutbox = ownedKindOf(lastPartOf(path)) === 'outbox';
