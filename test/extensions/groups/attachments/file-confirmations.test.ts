@@ -11,8 +11,8 @@ test('a member is probed again for a file that a later entry names, although not
   const core = { unconfirmedData: { files } };
   const shell = {
     core,
-    command: async (run) => run(core),
-    topic: { unicast: (_to, _mark, _request, answer) => answer() },
+    command: async (run: (given: unknown) => void) => run(core),
+    topic: { unicast: (_to: PeerId, _mark: string, _request: Uint8Array, answer: () => void) => answer() },
   };
   const context = { bulkTransfers: { expect: () => 1, forget: () => undefined } };
   const confirmations = new FileConfirmations(() => shell as never, context as never, time.clockOf(0));
