@@ -17,7 +17,7 @@ await build({
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node26',
+  target: 'es2023',
   packages: 'external',
 });
 await import(bundle.href);
