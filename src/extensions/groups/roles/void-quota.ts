@@ -5,11 +5,11 @@
  * valid. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { groupBy } from '../../../base/util/group-by.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../messages/tombstones.ts';
-import { groupBy } from '../membership/v3/grant-tree.ts';
 import { voidRangesOf, type VoidRanges } from './void-ranges.ts';
 
 /** The most stored void messages of all readers (our choice: more than a demoted member writes unawares). */

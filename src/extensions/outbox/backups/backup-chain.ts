@@ -1,7 +1,7 @@
 /** Keeps one envelope for each subject in a chain that only this device's backups can read. Sans-I/O. */
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { groupBy } from '../core/drafts.ts';
+import { groupBy } from '../../../base/util/group-by.ts';
 import { MAX_CONTENT_BYTES, sizeOf, type OwnChain, type OwnEnvelope } from '../core/own-chain.ts';
 import { encodeEntries, entriesIn, type Entry } from '../format/entries.ts';
 import { envelopeBytes } from '../format/envelope.ts';

@@ -5,8 +5,8 @@
 import { primitives } from '../../../base/crypto/index.ts';
 import { concat } from '../../../base/util/concat.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
+import { groupBy } from '../../../base/util/group-by.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import { groupBy } from '../core/drafts.ts';
 import { MAX_CONTENT_BYTES } from '../core/own-chain.ts';
 
 /** `hash` is that of all pages' bytes. */

@@ -1,6 +1,7 @@
 /** Packs entries into as few envelopes as their audiences allow, since each pays for all its slots. Sans-I/O. */
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import { groupBy } from '../../../base/util/group-by.ts';
 import { bytesOf, divided, encodeEntries, type Entry } from '../format/entries.ts';
 import { MAX_CONTENT_BYTES, type Draft, type OwnChain } from './own-chain.ts';
 import { DAY_MS, rumorsIn } from './read-position.ts';
@@ -82,10 +83,4 @@ export function revealGap(chain: OwnChain, readers: readonly PeerId[], nowMs: nu
     { to: [...new Set(readers)], content: encodeEntries([]), untilMs: nowMs + STANDING_MS, subject: 'gap' },
     nowMs,
   );
-}
-
-export function groupBy<One, Key>(all: Iterable<One>, keyOf: (one: One) => Key): ReadonlyMap<Key, One[]> {
-  const groups = new Map<Key, One[]>();
-  for (const one of all) if (groups.get(keyOf(one))?.push(one) === undefined) groups.set(keyOf(one), [one]);
-  return groups;
 }

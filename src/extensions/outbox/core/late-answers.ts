@@ -3,9 +3,9 @@
  * They wait in RAM for the next round. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { groupBy } from '../../../base/util/group-by.ts';
 import type { TakenRumor } from '../../../runtime/exchange/outbox-cursor.ts';
 import type { RumorEntry } from '../format/entries.ts';
-import { groupBy } from './drafts.ts';
 import { hexOf } from './read-position.ts';
 
 /** Beyond this, a pal is greeted anew instead (our choice). */

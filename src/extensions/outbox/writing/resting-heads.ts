@@ -5,13 +5,13 @@
  * Invariant: a head that no link has brought to a reader is in that reader's queue, or in an envelope after `pokedTo`.
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { groupBy } from '../../../base/util/group-by.ts';
 import { dataIn } from '../../../marks/payload-cbor-codec.ts';
 import { recordsNameOf, type Delivery, type SavedPoke } from '../../../runtime/host/lasting/lasting-poke-table.ts';
 import { SavedRecords } from '../../../runtime/host/state/saved-records.ts';
 import { parseHead } from '../../items/format/item-format.ts';
 import { HEAD_POKE, wireOf } from '../../items/format/item-names.ts';
 import type { AttachedApp } from '../apps/attached-app.ts';
-import { groupBy } from '../core/drafts.ts';
 import type { OwnChain, OwnEnvelope } from '../core/own-chain.ts';
 import { entriesIn } from '../format/entries.ts';
 import { contextOf } from '../format/outbox-keys.ts';

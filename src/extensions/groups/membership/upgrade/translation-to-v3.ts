@@ -8,11 +8,11 @@
  * Sans-I/O.
  */
 import { isBytes } from '../../../../base/util/is-bytes.ts';
+import { groupBy } from '../../../../base/util/group-by.ts';
 import { translateV1, removalsIn } from '../v1/translation-to-v2.ts';
 import type { V1Roster } from '../v1/v1-roster.ts';
 import { bodyOf } from '../../keys/keyring.ts';
 import { CREATION, type Add, type Removal, type SignedStatement } from '../statement-types.ts';
-import { groupBy } from '../v3/grant-tree.ts';
 
 /**
  * Translates a whole log. The result does not depend on the order of the statements.

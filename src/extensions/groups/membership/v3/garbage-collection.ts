@@ -4,10 +4,11 @@
  */
 import type { PeerId } from '../../../../base/ids.ts';
 import { isBytes } from '../../../../base/util/is-bytes.ts';
+import { groupBy } from '../../../../base/util/group-by.ts';
 import { isSingledOut } from '../individually-removed-devices.ts';
 import type { SignedStatement } from '../statement-types.ts';
 import type { V3State } from './v3-state.ts';
-import { groupBy, type GrantNode } from './grant-tree.ts';
+import { type GrantNode } from './grant-tree.ts';
 import { isForgettable, isRemoval } from './standing.ts';
 
 /**

@@ -3,6 +3,7 @@
  * people"). Sans-I/O.
  */
 import type { PeerId } from '../../../../base/ids.ts';
+import { groupBy } from '../../../../base/util/group-by.ts';
 import { byAge, CREATION, type Add, type Removal, type SignedStatement } from '../statement-types.ts';
 
 export class GrantNode {
@@ -114,13 +115,4 @@ export function byId(a: GrantNode, b: GrantNode): number {
 function inTurnOrder(a: GrantNode, b: GrantNode): number {
   if (a.person !== b.person) return a.person.depth - b.person.depth || byId(a.person, b.person);
   return a === a.person ? -1 : b === b.person ? 1 : byAge(a.add!, b.add!);
-}
-
-export function groupBy<Key, Item>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (groups.get(key)?.push(item) === undefined) groups.set(key, [item]);
-  }
-  return groups;
 }

@@ -3,9 +3,10 @@
  * devices, discards the statements that a `forget` garbage-collects, and enforces the limit on the number of statements
  * of each kind. See docs/protocol/membership.md, section "A turn", steps 2 to 4. Sans-I/O.
  */
+import { groupBy } from '../../../../base/util/group-by.ts';
 import { resolveConflicts, type Claim } from '../conflict-resolution.ts';
 import type { Forget, Removal, SignedStatement } from '../statement-types.ts';
-import { groupBy, type GrantTree } from './grant-tree.ts';
+import { type GrantTree } from './grant-tree.ts';
 
 type Kind = SignedStatement['statement']['type'] | 'claim' | 'goodbye';
 

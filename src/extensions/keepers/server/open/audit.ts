@@ -3,6 +3,7 @@
  * items with it, but the next commit writes a head that still counts them. Each step may be repeated, and no request
  * may run meanwhile.
  */
+import { groupBy } from '../../../../base/util/group-by.ts';
 import { only, pagesOf, under, type KeeperDatabase, type KeyRange } from '../../../../store/keeper/keeper-database.ts';
 import { ownedKindOf } from '../../outbox-wire.ts';
 import { isIntact, withoutClaim } from '../store-rules.ts';
@@ -42,11 +43,7 @@ export async function audit(database: KeeperDatabase, signal?: AbortSignal): Pro
 /** @param content the keys of the head's content */
 function audited(path: string, head: Head, content: ReadonlySet<string>): Change | undefined {
   if ('boxes' in head) return withoutBoxes(path, head, ({ number }) => !content.has(boxKey(path, number)));
-  const found = new Map<string, string[]>();
-  for (const key of content) {
-    const name = key.split('/').at(-2) ?? '';
-    if (found.get(name)?.push(key) === undefined) found.set(name, [key]);
-  }
+  const found = groupBy(content, (key) => key.split('/').at(-2) ?? '');
   const numbersIn = (name: string): number[] =>
     (found.get(name) ?? []).filter((key) => key !== summaryKey(path, name)).map((key) => Number(lastPartOf(key)));
   const isOutbox = ownedKindOf(lastPartOf(path)) === 'outbox';
