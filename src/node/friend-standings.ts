@@ -1,5 +1,5 @@
 /** Answers the host's questions on the user's friends: whom a message is owed, and who may be reached. */
-import type { Unreachable } from '../base/address-book.ts';
+import type { Readership, Unreachable } from '../base/address-book.ts';
 import type { Trust } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';
@@ -33,8 +33,11 @@ export class FriendStandings implements FriendsLookup {
   }
 
   /** A friend who has not answered yet is absent, and not excluded. Nothing is sent before `tell` admits it. */
-  standingsUnder(config: unknown, field: 'hear' | 'tell' = 'tell'): (peer: PeerId) => Standing {
-    const { inviters } = this;
+  standingsUnder(
+    config: unknown,
+    field: 'hear' | 'tell' = 'tell',
+    inviters: readonly PeerId[] = this.inviters,
+  ): (peer: PeerId) => Standing {
     const policy = HearTellPeerPolicy.current(this.#port.our, this.#port.trust);
     for (const inviter of inviters) policy.apply('meet', inviter);
     return (peer) => {
@@ -57,6 +60,21 @@ export class FriendStandings implements FriendsLookup {
     if (theirs?.kind === 'hey') policy.apply('near', device);
     const refusal = policy.refusal((config as GossipConfig).tell, device);
     return refusal === 'not-mutual' && (isInviter || !this.#hasLeft(device)) ? undefined : refusal;
+  }
+
+  readershipUnder(config: unknown, inviters: readonly PeerId[] = this.inviters): Readership {
+    const { trust } = this.#port;
+    const standingOf = this.standingsUnder(config, 'tell', inviters);
+    const known = new Set([...(trust.listed?.('targets') ?? []), ...(trust.listed?.('leeches') ?? []), ...inviters]);
+    const people = new Map<PeerId, PeerId>();
+    const members = new Map<string, PeerId[]>();
+    for (const device of known) {
+      if (standingOf(device) !== 'owed' || this.isOwn(device)) continue;
+      people.set(device, this.personOf(device) ?? device);
+      for (const label of this.#port.recordOf(device).lists ?? [])
+        if (members.get(label)?.push(device) === undefined) members.set(label, [device]);
+    }
+    return { config, people, members };
   }
 
   membersOf(label: string): readonly PeerId[] {

@@ -25,8 +25,9 @@
  * checkpoints skips the entry. A checkpoint is always the first entry of its part.
  *
  * An addressed rumor is saved as one that {@link STAYS}, also in a checkpoint. Another Offer entry for the id 0, with
- * the flag {@link HAS_READERS}, releases such rumors to their readers: bytes 2 and 3 count the readers, and the body
- * has their ids, and then the rumors' numbers as f64. A release that skips this entry sends them to nobody. Sans-I/O.
+ * the flag {@link HAS_READERS}, releases such rumors to their readers: beside the flag stand the hops after the first,
+ * bytes 2 and 3 count the readers, and the body has their ids, and then the rumors' numbers as f64. A release that
+ * skips this entry sends them to nobody. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import { HALF_ID_BYTES, ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
@@ -124,9 +125,9 @@ export class JournalEntries {
   }
 
   /** Appends the readers of the rumors with these numbers. */
-  readers(readers: ReadonlySet<string>, numbers: readonly number[]): void {
+  readers(readers: ReadonlySet<string>, reach: number, numbers: readonly number[]): void {
     const length = readersEntryBytes(readers.size, numbers.length) - HEAD_BYTES;
-    let at = this.#head(OFFER, HAS_READERS, readers.size, length, NO_ID, 0, length) + HEAD_BYTES;
+    let at = this.#head(OFFER, HAS_READERS | (reach - 1), readers.size, length, NO_ID, 0, length) + HEAD_BYTES;
     for (const reader of readers) {
       writeHex(reader, this.#bytes, at, ID_BYTES);
       at += ID_BYTES;
@@ -253,7 +254,7 @@ export interface EntryReader {
   /** Reports that the remaining hops of a rumor from an earlier journal entry were raised to `reach`. */
   extended(record: Uint8Array, reach: number): void;
   /** The rumors with these numbers, which earlier entries have, are for these people. */
-  readers(readers: readonly string[], numbers: readonly number[]): void;
+  readers(readers: readonly string[], numbers: readonly number[], reach: number): void;
   /** A number below -1 comes from {@link JournalEntries.sender}. */
   cursor(peer: string, column: number, number: number): void;
   /** The rumors up to this number are not from the peer who has the column now. */
@@ -278,7 +279,8 @@ export function readEntries(part: Uint8Array, reader: EntryReader): void {
         (hops & STAYS) !== 0,
       );
     else if (kind === VOID) reader.skipped();
-    else if (kind === OFFER && hops === HAS_READERS) reader.readers(...readersIn(part.subarray(at, next)));
+    else if (kind === OFFER && (hops & ~REACH) === HAS_READERS)
+      reader.readers(...readersIn(part.subarray(at, next)), (hops & REACH) + 1);
     else if (kind === OFFER) reader.extended(part.subarray(at, next), hops & REACH);
     else if (kind === NUMBER)
       reader.number(

@@ -2,6 +2,7 @@
  * The peers of one app. Gives each peer an index (its column) in the rumor table's matrix of which peer has which
  * rumor, and finds the rumors that peers are still missing. Sans-I/O.
  */
+import { OWN_DEVICES } from '../../base/address-book.ts';
 import type { ConfirmedTime } from '../../base/confirmed-time.ts';
 import { PeerProgress, type Peer } from './peer.ts';
 import type { Readers } from './rumor-readers.ts';
@@ -155,20 +156,23 @@ export class PeerTable {
   }
 
   /**
-   * Whether the rumor's audience includes the peer. The outbox asks again for each pal. The user's own devices are
-   * never readers: they add a hop to what they get, and would pass it to all friends.
+   * Whether the rumor's audience includes the peer. The outbox asks again for each pal. The user's own devices read
+   * only broadcasts: they add a hop to what they get, and would pass it to all friends.
    */
   isReader(id: string, slot: number): boolean {
     const readers = this.#rumors.readersOf(slot);
     if (readers === undefined || id === OUTBOX) return true;
-    return (readers.has(id) || readers.has(this.#personOf(id))) && this.#people.isOwn?.(id) !== true;
+    if (this.#people.isOwn?.(id) === true) return readers.has(OWN_DEVICES);
+    return readers.has(id) || readers.has(this.#personOf(id));
   }
 
   /** Finds the devices of many sets of readers, at the cost of one pass over the peers. Use it within one turn. */
   readerIndex(): (readers: Readers) => readonly Peer[] {
     const byName = new Map<string, Peer[]>();
     for (const peer of this.all())
-      for (const name of new Set([peer.id, this.#personOf(peer.id)]))
+      for (const name of this.#people.isOwn?.(peer.id) === true
+        ? [OWN_DEVICES]
+        : new Set([peer.id, this.#personOf(peer.id)]))
         byName.set(name, [...(byName.get(name) ?? []), peer]);
     return (readers) => [...readers].flatMap((name) => byName.get(name) ?? []);
   }

@@ -1,5 +1,5 @@
 /**
- * The readers of a log's addressed rumors: own ones that go one hop, and only to some people. Such a rumor has no reach
+ * The readers of a log's addressed rumors: own ones that this node sends only to some people. Such a rumor has no reach
  * in the table, so code that does not ask `PeerTable.reachFor` sends it to nobody. Sans-I/O.
  */
 import { readersEntryBytes } from './journal-entries.ts';
@@ -10,6 +10,8 @@ export type Readers = ReadonlySet<string>;
 interface Audience {
   readonly key: string;
   readonly readers: Readers;
+  /** The hops that the rumors have left towards those. */
+  readonly reach: number;
   readonly numbers: Set<number>;
 }
 
@@ -19,7 +21,7 @@ export class RumorReaders {
   readonly #byKey = new Map<string, Audience>();
 
   /** The rumors of each set of readers. */
-  get audiences(): readonly Pick<Audience, 'readers' | 'numbers'>[] {
+  get audiences(): readonly Pick<Audience, 'readers' | 'reach' | 'numbers'>[] {
     return [...this.#byKey.values()];
   }
 
@@ -33,12 +35,16 @@ export class RumorReaders {
     return this.#byNumber.size === 0 ? undefined : this.#byNumber.get(number)?.readers;
   }
 
+  reachOf(number: number): number | undefined {
+    return this.#byNumber.size === 0 ? undefined : this.#byNumber.get(number)?.reach;
+  }
+
   /** @param readers sorted, so that equal ones are shared */
-  set(numbers: readonly number[], readers: readonly string[]): void {
+  set(numbers: readonly number[], readers: readonly string[], reach: number): void {
     for (const number of numbers) this.delete(number);
     if (numbers.length === 0) return;
-    const key = readers.join();
-    const audience = this.#byKey.get(key) ?? { key, readers: new Set(readers), numbers: new Set() };
+    const key = `${reach} ${readers.join()}`;
+    const audience = this.#byKey.get(key) ?? { key, readers: new Set(readers), reach, numbers: new Set() };
     this.#byKey.set(key, audience);
     for (const number of numbers) {
       audience.numbers.add(number);
