@@ -2,6 +2,7 @@
  * A defensive copy of the data that a caller hands to an agent. The agent reads them in a subsequent turn, and the
  * caller may reuse its object at once.
  */
+import type { Effect, Emission } from '../base/agent.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import { isPlain } from './payload-cbor-encoder.ts';
 
@@ -16,6 +17,20 @@ export function copyPlain(data: unknown, other?: () => void): unknown {
 /** Likewise, but a Buffer becomes the plain `Uint8Array` that receivers get. */
 export function copyAsReceived(data: unknown, other: () => void): unknown {
   return copy(data, (bytes) => new Uint8Array(bytes), other);
+}
+
+/**
+ * Copies the data in what an Observable emits, which wait for an event of their own. The effects are not validated yet.
+ * @param isSpared picks the effects that the caller copies itself
+ */
+export function copyEmission(emission: Emission, isSpared?: (effect: Effect) => boolean): Emission {
+  const copied = (effect: Effect): Effect => {
+    if (typeof effect !== 'object' || effect === null || isSpared?.(effect) === true) return effect;
+    if (effect.type === 'save') return { type: 'save', key: effect.key, value: copyPlain(effect.value) };
+    return effect.type === 'fact' || effect.type === 'poke' ? { ...effect, data: copyPlain(effect.data) } : effect;
+  };
+  if (typeof emission !== 'object') return emission;
+  return Array.isArray(emission) ? emission.map(copied) : copied(emission as Effect);
 }
 
 /** This copies a Buffer into a Buffer, whereas a Buffer's own `slice` would share the memory. */

@@ -3,12 +3,14 @@
  * between an action's commit and its answer. So each action saves a receipt in its own commit.
  *
  * The actions that start at once commit in order. Their ids are `<series>.<serial>`, and a series has one receipt, its
- * highest serial. So a busy tab does not push out the receipts of a frozen one.
+ * highest serial. So a busy tab does not push out the receipts of a frozen one. An action that passes a waiting handler
+ * commits out of order, and so has a receipt of its own.
  */
 import { Observable, startWith } from 'rxjs';
 import { forget, save, type Agent, type Bowl, type Effect, type Effects, type Emission } from '../base/agent.ts';
 import { isPromise, isStream, listOf } from '../base/effect-guards.ts';
 import { traitsOf, withTraits } from '../base/traits.ts';
+import { hostOf } from '../base/wrapper-host.ts';
 
 /** Twice the events that wait in a tab by default (our choice). */
 export const MAX_RECEIPTS = 2_000;
@@ -28,6 +30,7 @@ type Receipt = number | readonly [reply?: unknown];
 
 /** The data of a poke that takes effect once for its id. No peer can send an instance of a class. */
 export class Once {
+  readonly id: string;
   readonly key: string;
   readonly serial: number | undefined;
   readonly data: unknown;
@@ -35,6 +38,7 @@ export class Once {
 
   constructor(id: string, data: unknown, origin: Origin) {
     const [key = id, serial] = id.split('.');
+    this.id = id;
     this.key = key;
     this.serial = serial === undefined ? undefined : Number(serial);
     this.data = data;
@@ -42,15 +46,20 @@ export class Once {
   }
 }
 
+type Receipted = Pick<Once, 'key' | 'serial' | 'origin'>;
+
 export function withReceipts(agent: Agent): Agent {
   const { noteCall } = traitsOf(agent);
   const onPoke: Agent['onPoke'] = (command, bowl) => {
     const { mark, data: once } = command;
     if (!(once instanceof Once)) return agent.onPoke?.(command, bowl);
-    const receipt = once.origin === 'prompt' ? undefined : (bowl.saved.get(RECEIPTS + once.key) as Receipt | undefined);
+    const read = (key: string): Receipt | undefined => bowl.saved.get(RECEIPTS + key) as Receipt | undefined;
+    const receipt = once.origin === 'prompt' ? undefined : (read(once.id) ?? read(once.key));
     if (typeof receipt === 'object') return { type: 'reply', value: receipt[0] };
     if (receipt !== undefined && receipt >= (once.serial ?? 0)) return { type: 'reply', value: undefined };
-    return withReceipt(agent.onPoke?.({ mark, data: once.data }, bowl), once, bowl);
+    const { id: key, origin } = once;
+    const receipted = hostOf(bowl).order.isPassing() ? { key, serial: undefined, origin } : once;
+    return withReceipt(agent.onPoke?.({ mark, data: once.data }, bowl), receipted, bowl);
   };
   return withTraits(
     { ...agent, onPoke },
@@ -58,7 +67,7 @@ export function withReceipts(agent: Agent): Agent {
   );
 }
 
-function withReceipt(effects: Effects, once: Once, bowl: Bowl): Effects {
+function withReceipt(effects: Effects, once: Receipted, bowl: Bowl): Effects {
   const completed = (emission: Emission) => (now: Bowl) => {
     const given = listOf(typeof emission === 'function' ? emission(now) : emission);
     return [...given, ...receiptOf(once, given, now)];
@@ -68,7 +77,7 @@ function withReceipt(effects: Effects, once: Once, bowl: Bowl): Effects {
   return new Observable<Emission>((emissions) => effects.subscribe(emissions)).pipe(startWith(completed(undefined)));
 }
 
-function receiptOf({ key, serial, origin }: Once, given: readonly Effect[], { saved }: Bowl): readonly Effect[] {
+function receiptOf({ key, serial, origin }: Receipted, given: readonly Effect[], { saved }: Bowl): readonly Effect[] {
   if (saved.get(RECEIPTS + key) !== undefined) return [save(RECEIPTS + key, serial)];
   const slot = Number(saved.get(NEXT_SLOT) ?? 0);
   const oldest = saved.get(`${SLOTS}${slot}`);

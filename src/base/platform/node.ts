@@ -1,5 +1,5 @@
 /** The platform layer for Node. `#platform` in package.json picks this file on Node and browser.ts elsewhere. */
-import { AsyncResource } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { Resolver } from 'node:dns/promises';
 import { closeSync, openSync } from 'node:fs';
 import { devNull, hostname } from 'node:os';
@@ -118,4 +118,16 @@ export function onPageHide(_run: () => void): () => void {
 /** Captures the present async context, to run an app's code in it later. */
 export function asyncContext(): AsyncContext {
   return new AsyncResource('hearsay');
+}
+
+const owners = /* @__PURE__ */ new AsyncLocalStorage<object>();
+
+/** Runs code, and all that it continues later, on behalf of `owner`. */
+export function runAs<Result>(owner: object, run: () => Result): Result {
+  return owners.run(owner, run);
+}
+
+/** Whether the present code runs on behalf of `owner`. `undefined` where the platform cannot tell. */
+export function isRunningAs(owner: object): boolean | undefined {
+  return owners.getStore() === owner;
 }

@@ -12,7 +12,7 @@ export function afterTrustChange(effects: Effects, bowl: Bowl): Effects {
 }
 
 function held(emission: Emission, bowl: Bowl): Emission | Promise<Emission> {
-  const change = hostOf(bowl).trustChange();
+  const change = hostOf(bowl).order.earlierCalls();
   // Effects without a message do not wait, since that would hold up the calls that precede the change.
   return change !== undefined && mayPublish(emission) ? change.then(() => emission) : emission;
 }

@@ -1,5 +1,5 @@
 /** The invariants that the headers of agent-runner.ts and agent-rumors.ts state in words. Simulations check them. */
-import { bytesOf, isOwnTask, type AgentInput } from '../../../src/runtime/host/agent/event.ts';
+import { bytesOf, isOwnTask, mayPass, type AgentInput } from '../../../src/runtime/host/agent/event.ts';
 import type { RunnerState } from '../../../src/runtime/host/agent/runner-state.ts';
 import type { Exchange, RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
 
@@ -36,10 +36,11 @@ const checker = (subject: string, state: () => object) => (condition: boolean, i
 const stateOf = ({ loop: { phase, delivery }, barrier }: Runner) => ({ phase, delivery, barrier });
 
 /** Call it before a handler. */
-export function checkHandler(runner: Runner, { handler }: AgentInput): void {
+export function checkHandler(runner: Runner, event: AgentInput): void {
+  const { handler } = event;
   const { phase } = runner.loop;
   const holds = checker('The runner', () => ({ ...stateOf(runner), handler }));
-  const passes = handler === 'emission' || (phase === 'yielding' && handler === 'onPoke');
+  const passes = handler === 'emission' || (phase === 'awaiting' && mayPass(event, event.src));
   const isFree = phase === 'running' && (runner.barrier === undefined || handler === 'barrier');
   holds(isFree || passes, 'a handler runs only while nothing blocks the queue');
 }
@@ -55,7 +56,7 @@ export function checkRunner(runner: TurnOfRunner): void {
   const isLeft = loop.delivery === 'settled' || (loop.delivery === 'none' ? all : queue.events).length > 0;
   holds(!isLeft || isSpent || loop.phase !== 'running' || barrier !== undefined, 'a turn handles all that it can');
   const isRumor = (event: AgentInput | undefined): boolean => event?.handler === 'onRumor' && event.run === run;
-  const isHandled = isRumor(current) && (loop.delivery !== 'none' || /awaiting|yielding/.test(loop.phase));
+  const isHandled = isRumor(current) && (loop.delivery !== 'none' || /awaiting|passing/.test(loop.phase));
   holds(all.filter(isRumor).length + Number(isHandled) <= 1, 'one rumor is queued or with a handler');
   const bytes = all.reduce((sum, event) => sum + bytesOf(event), 0);
   holds(queue.bytes === bytes && queue.ownTasks === all.filter(isOwnTask).length, 'the counts match the events');

@@ -165,12 +165,13 @@ describe('a later change of trust admits nobody', () => {
     const { table, bot, cat } = await Table.seated();
     const marks = defineMarks({ note: { ...NOTE, repeat: true } });
     const onPoke = async (): Promise<undefined> => {
-      void bot.whisper('behind the promise', FAMILY);
+      void bot.whisper('before', FAMILY);
       await bot.node.pals.meet(cat.id, ['family']);
+      void bot.whisper('after', FAMILY);
     };
     await table.replace(bot, withGossip({ onPoke }, { marks }));
     await table.after(bot.app.poke('admit'));
-    expect(cat.got).toEqual(['behind the promise']);
+    expect(cat.got).toEqual(['after']);
   });
 });
 

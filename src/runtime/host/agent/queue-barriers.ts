@@ -14,7 +14,7 @@ import type { EventQueue } from './event-queue.ts';
 
 export interface QueueBarriersPort {
   readonly our: PeerId;
-  readonly queue: Pick<EventQueue, 'lastOwnCall' | 'hasOwnCall'>;
+  readonly queue: Pick<EventQueue, 'lastOwnCall' | 'has'>;
   enqueue(event: AgentInput): void;
   /** The event whose handler runs, or ran last. */
   current(): AgentInput | undefined;
@@ -36,12 +36,23 @@ interface ChangeBarrier extends Barrier {
   askedIn: AgentInput | undefined;
 }
 
+interface BarrierOptions {
+  readonly answer?: EventCallback;
+  /** Called as the queue reaches the barrier. */
+  readonly act?: () => void;
+  readonly overtakes?: boolean;
+  readonly endsCall?: boolean;
+}
+
 export class QueueBarriers {
   readonly #port: QueueBarriersPort;
   /** The closed barrier that the queue has reached. */
   #reached: Barrier | undefined;
   /** That of the newest change, until it opens. */
   #newest: ChangeBarrier | undefined;
+  /** The barriers of trust so far, and those of them that the queue has yet to get past. */
+  #count = 0;
+  #pending = 0;
 
   constructor(port: QueueBarriersPort) {
     this.#port = port;
@@ -50,6 +61,15 @@ export class QueueBarriers {
   /** The kind of the barrier at which the queue waits. */
   get reached(): Barrier['kind'] | undefined {
     return this.#reached?.kind;
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Whether a change of trust or of the config is on its way. */
+  get isPending(): boolean {
+    return this.#pending > 0 || (this.#reached !== undefined && this.#reached.kind !== 'read');
   }
 
   get isChanging(): boolean {
@@ -74,10 +94,18 @@ export class QueueBarriers {
     void change.then(() => barrier.change === change && this.#open(barrier));
   }
 
-  /** Makes later events wait until the earlier ones are on disk, and their messages have left. */
-  drain(): void {
+  /**
+   * Makes later events wait until the earlier ones are on disk, and their messages have left.
+   * @param endsCall the barrier follows a `configure`, and passes a waiting handler with it
+   */
+  drain(endsCall = false): void {
     const barrier: Barrier = { kind: 'drain', isOpen: false };
-    this.#enqueue(barrier, () => this.#port.afterTurn(() => this.#open(barrier)));
+    this.#enqueue(barrier, { answer: () => this.#port.afterTurn(() => this.#open(barrier)), endsCall });
+  }
+
+  /** Calls back between the app's earlier calls and its later ones. @returns the barrier's event */
+  inTurn(act: () => void): AgentInput {
+    return this.#enqueue({ kind: 'change', isOpen: true }, { act });
   }
 
   /**
@@ -87,7 +115,7 @@ export class QueueBarriers {
   async whileReading<T>(read: () => Promise<T>, overtakes = false): Promise<T> {
     const barrier: Barrier = { kind: 'read', isOpen: false };
     try {
-      await new Promise((answer) => this.#enqueue(barrier, answer, overtakes));
+      await new Promise((answer) => this.#enqueue(barrier, { answer, overtakes }));
       return await read();
     } finally {
       this.#open(barrier);
@@ -95,7 +123,7 @@ export class QueueBarriers {
   }
 
   /**
-   * Implements `WrapperHost.trustChange`. A handler's messages are made when it returns, and so are later than the
+   * Serves `CallOrder.earlierCalls`. A handler's messages are made when it returns, and so are later than the
    * change. The exception is an event that was due before an earlier call, which must not wait.
    */
   get changeBeforeEffects(): Promise<void> | undefined {
@@ -103,13 +131,29 @@ export class QueueBarriers {
     const { change, lastCall, askedIn } = this.#newest;
     const event = this.#port.current();
     if (event === undefined || event === askedIn) return change;
-    return isOwnCall(event, this.#port.our) || (lastCall && this.#port.queue.hasOwnCall(lastCall)) ? undefined : change;
+    return isOwnCall(event, this.#port.our) || (lastCall && this.#port.queue.has(lastCall)) ? undefined : change;
   }
 
-  #enqueue(barrier: Barrier, answer?: EventCallback, overtakes = true): void {
-    const before = (): void => void (this.#reached = barrier.isOpen ? undefined : barrier);
+  #enqueue(barrier: Barrier, { answer, act, overtakes = true, endsCall = false }: BarrierOptions = {}): AgentInput {
     const [src, isOfTrust] = [this.#port.our, barrier.kind !== 'read'];
-    this.#port.enqueue({ handler: 'barrier', overtakes, isOfTrust, src, before, ...(answer && { answer }) });
+    const before = (): void => {
+      this.#reached = barrier.isOpen ? undefined : barrier;
+      this.#pending -= Number(isOfTrust);
+      act?.();
+    };
+    this.#count += Number(isOfTrust);
+    this.#pending += Number(isOfTrust);
+    const event = {
+      handler: 'barrier',
+      overtakes,
+      isOfTrust,
+      endsCall,
+      src,
+      before,
+      ...(answer && { answer }),
+    } as const;
+    this.#port.enqueue(event);
+    return event;
   }
 
   #open(barrier: Barrier): void {

@@ -3,9 +3,8 @@
  *
  *     phase        entered when                                   handles                 left for
  *     running                                                     each event
- *     awaiting     a handler has returned a promise               none                    running, once that settles
- *     yielding     the same, for a delivery that has changed no   none but a `publish`    running, likewise
- *                  core, while a change of trust is on its way    that precedes the change
+ *     awaiting     a handler has returned a promise               the calls that pass it  running, once that settles
+ *     passing      an app's wrapper has made such a call wait     none                    either, likewise
  *     restarting   a write, a read or a dirty event has failed    none                    running, with `onLoad` first
  *     stopped      `stop`                                         none                    never
  *
@@ -15,13 +14,13 @@
  *     none  ->  handling  ->  settled  ->  none
  *               the promise   the handler's replies are queued. The delivery ends once they have been handled
  *
- * Each state but `running`, `stopped` and `none` has one timeout. A reset, as at a restart or a stop, abandons both
+ * Each state but `running`, `stopped` and `none` has one timeout. A reset, as at a restart or a stop, abandons all
  * waits, and their late results are dropped. Sans-I/O.
  */
 import type { Clock } from '../../../base/clock.ts';
 
-type Phase = 'running' | 'awaiting' | 'yielding' | 'restarting' | 'stopped';
-type Waiting = 'awaiting' | 'yielding' | 'restarting' | 'handling';
+type Phase = 'running' | 'awaiting' | 'passing' | 'restarting' | 'stopped';
+type Waiting = 'awaiting' | 'passing' | 'restarting' | 'handling';
 
 /** Callbacks for a wait that does not end normally. */
 export interface WaitEnd {
@@ -41,7 +40,7 @@ interface Wait extends WaitEnd {
 
 export class RunnerState {
   readonly #clock: Clock;
-  readonly #waits: { phase?: Wait | undefined; delivery?: Wait | undefined } = {};
+  readonly #waits: { phase?: Wait | undefined; passing?: Wait | undefined; delivery?: Wait | undefined } = {};
   #isStopped = false;
 
   constructor(clock: Clock) {
@@ -49,7 +48,8 @@ export class RunnerState {
   }
 
   get phase(): Phase {
-    return this.#isStopped ? 'stopped' : ((this.#waits.phase?.state as Phase | undefined) ?? 'running');
+    const wait = this.#waits.passing ?? this.#waits.phase;
+    return this.#isStopped ? 'stopped' : ((wait?.state as Phase | undefined) ?? 'running');
   }
 
   get delivery(): 'none' | 'handling' | 'settled' {
@@ -59,7 +59,7 @@ export class RunnerState {
 
   /** @returns the function that leaves the state and then calls `act`. It does nothing if the wait is over */
   enter(state: Waiting, timeoutMs: number, end: WaitEnd): (act: () => void) => void {
-    const key = state === 'handling' ? 'delivery' : 'phase';
+    const key = state === 'handling' ? 'delivery' : state === 'passing' ? state : 'phase';
     const leave = (act: () => void): void => {
       if (this.#waits[key] !== wait) return;
       this.#waits[key] = undefined;
@@ -68,7 +68,7 @@ export class RunnerState {
     };
     const arm = (): (() => void) => this.#clock.after(timeoutMs, () => leave(wait.late));
     const wait: Wait = (this.#waits[key] = { ...end, state, arm, cancel: arm() });
-    return key === 'phase' ? leave : (act) => void (wait.resume = () => leave(act));
+    return key !== 'delivery' ? leave : (act) => void (wait.resume = () => leave(act));
   }
 
   /** Ends a delivery that has settled. @returns whether there was one */
@@ -86,7 +86,7 @@ export class RunnerState {
   }
 
   abandon(why: Error): void {
-    for (const key of ['phase', 'delivery'] as const) {
+    for (const key of ['phase', 'passing', 'delivery'] as const) {
       const wait = this.#waits[key];
       this.#waits[key] = undefined;
       wait?.cancel();

@@ -54,14 +54,15 @@ test('`renew` restarts the timeout of the delivery, and not that of the phase be
   expect([state.delivery, log]).toEqual(['handling', ['awaiting late']]);
 });
 
-test('a stop abandons both waits, and is final', () => {
+test('a stop abandons all waits, and is final', () => {
   const { clock, state, log, enter } = stateOf();
   enter('handling');
-  enter('yielding');
+  enter('awaiting');
+  enter('passing');
   state.stop();
   state.abandon(new Error('stopped'));
   clock.advance(1_000);
-  expect(log).toEqual(['yielding abandoned', 'handling abandoned']);
+  expect(log).toEqual(['awaiting abandoned', 'passing abandoned', 'handling abandoned']);
   enter('awaiting')();
   expect([state.phase, state.delivery]).toEqual(['stopped', 'none']);
 });
