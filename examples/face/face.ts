@@ -13,7 +13,8 @@ export const faces = withGossip(
   {
     onPoke: ({ data }, { our }) => [save(our, data), marks.invent('face', data as Face)],
     // For each new friend.
-    onWatch: (_path, { our, saved }) => (saved.has(our) ? marks.answer('face', saved.get(our) as Face) : undefined),
+    onWatch: (_path, { our, saved }) =>
+      saved.has(our) ? marks.answer('face', saved.get(our) as Face, 'own') : undefined,
     onAgent: (wire, sign) => {
       const heard = marks.heard(wire, sign);
       return heard?.mark === 'face' ? save(heard.by, heard.data) : undefined;

@@ -3,9 +3,10 @@ import type { Mark } from '../base/agent.ts';
 import { HearsayError, threw } from '../base/errors.ts';
 import { isPeerId, type PeerId } from '../base/ids.ts';
 import { MAX_HOPS } from '../base/limits.ts';
-import type { ItemAudience } from './mark-schemas.ts';
+import type { ItemAudience, RuledMark } from './mark-schemas.ts';
 import { isName } from './name-validation.ts';
 import { isPlain, kindOf } from './payload-cbor-encoder.ts';
+import { validate } from './schema-validation.ts';
 import { withDroppedFields } from './with-dropped-fields.ts';
 
 export type Readers = NonNullable<ItemAudience['to']>;
@@ -41,6 +42,20 @@ export function chooseAudience(
   const [value, fault] = faultIn(given);
   const message = `Expected \`audience\` ${rule}, but ${fault}.`;
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', rule, message, value });
+}
+
+/**
+ * What `audience` says of the data, also if they do not fit the schema. `undefined` if it fails, and for an item, whose
+ * `audience` runs only when the node stores it.
+ */
+export function answerOf(mark: Mark, rule: RuledMark | undefined, data: unknown): ItemAudience | undefined {
+  if (rule?.audience === undefined || rule.key !== undefined) return undefined;
+  try {
+    const checked = validate(rule.schema, data);
+    return chooseAudience(mark, rule.audience, checked.ok ? checked.value : data).audience;
+  } catch {
+    return undefined;
+  }
 }
 
 /**

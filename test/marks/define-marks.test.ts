@@ -28,7 +28,7 @@ describe('defineMarks', () => {
   test('invent publishes on the source path, and answer reaches only the new subscriber', () => {
     const data = { when: 1, what: 'x' };
     expect(marks.invent('rumor', data)).toEqual({ type: 'fact', paths: ['/~/gossip/source'], mark: 'rumor', data });
-    expect(marks.answer('rumor', data)).toEqual({ type: 'fact', paths: [], mark: 'rumor', data });
+    expect(marks.answer('rumor', data)).toEqual({ type: 'fact', paths: [], mark: 'rumor', data, isAnswer: true });
   });
 
   test('names lists the marks, and the methods work without `this`', () => {
@@ -44,9 +44,9 @@ describe('defineMarks', () => {
     ['a name of 65 bytes', { ['x'.repeat(65)]: z.string() }],
     ['a string for a schema', { a: 'string' }],
     ['null for a schema', { a: null }],
-    ['a rule that is neither true nor missing', { a: { schema: z.string(), repeat: false } }],
+    ['`signed: false`', { a: { schema: z.string(), signed: false } }],
     ['repeat without a schema', { a: { repeat: true } }],
-    ['repeat that is not true', { a: { schema: z.string(), repeat: 1 } }],
+    ['a `repeat` that is no boolean', { a: { schema: z.string(), repeat: 1 } }],
   ])('defineMarks refuses %s', (_name, schemas) => {
     expect(() => defineMarks(schemas as MarkSchemas)).toThrow(
       expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: expect.stringMatching(/^marks\./) }),
@@ -347,4 +347,9 @@ describe('marks.decode', () => {
       { numRuns: 2000 },
     );
   });
+});
+
+test('an unknown option of a mark is refused, since a misspelt `audience` would mean everybody', () => {
+  const define = () => defineMarks({ note: { schema: String, repeat: true, audiance: () => ({ to: [] }) } as never });
+  expect(define).toThrow(expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: 'marks.note.audiance' }));
 });

@@ -3,12 +3,13 @@
  * is dropped and reported to the app. Throwing instead would refuse the subscription at every reconnection, so that the
  * peer would get no new messages either.
  */
-import type { Bowl, Effect } from '../../base/agent.ts';
+import type { Bowl, Effect, FactEffect } from '../../base/agent.ts';
 import { HearsayError, type ErrorCode } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
-import type { Input } from '../core/inputs-and-effects.ts';
 import type { Body, EncodedRumor } from '../rumor/decode-body.ts';
+import type { Answer, AnswerReach } from '../saved/answer-reach.ts';
+import type { SpentMarks } from '../saved/spent-marks.ts';
 import { encoderOf } from './encode-again.ts';
 
 /** An upper bound on the bytes that the exchange adds to each rumor that it queues for a new subscriber. */
@@ -23,9 +24,29 @@ const ENCODED_SHARE = 1 / 2;
  */
 const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
 
+export interface AnswerSettings {
+  readonly marks: MarkCodec;
+  /** Set for each run of an agent with `onWatch`. */
+  readonly reach?: AnswerReach | undefined;
+  /** Set for each run of a user's agent. */
+  readonly spent?: SpentMarks | undefined;
+}
+
+/** The subscribers of the answers that have passed `outgoing`, which may emit one in a later event. */
+const subscribers = new WeakMap<object, PeerId>();
+
+export function answerTo(subscriber: PeerId, answer: FactEffect): FactEffect {
+  subscribers.set(answer, subscriber);
+  return answer;
+}
+
+export function subscriberOf(answer: FactEffect): PeerId | undefined {
+  return subscribers.get(answer);
+}
+
 export class NewSubscriberRumors {
   readonly to: PeerId;
-  readonly #marks: MarkCodec;
+  readonly #settings: AnswerSettings;
   readonly #bowl: Bowl;
   #bytes = 0;
   #dropped = 0;
@@ -35,28 +56,31 @@ export class NewSubscriberRumors {
    */
   #error: HearsayError | undefined;
 
-  constructor(to: PeerId, marks: MarkCodec, bowl: Bowl) {
+  constructor(to: PeerId, settings: AnswerSettings, bowl: Bowl) {
     this.to = to;
-    this.#marks = marks;
+    this.#settings = settings;
     this.#bowl = bowl;
   }
 
   /**
    * Encodes one of the rumors that `onWatch` returned for a new subscriber, as an input for the gossip core.
    * @param encode returns `undefined` if the message is for other people
-   * @param isLastHop send the rumor to this subscriber even if the rumor has no hops left. The subscriber does not
-   *   forward it
-   * @returns `undefined` if the rumor is dropped, because it is too large, invalid, or by a blocked author
+   * @param effect with `hops: 0`, the subscriber gets the rumor whatever the seen-set says, and does not forward it
+   * @returns `undefined` if the rumor is dropped, because it is too large, invalid, unknown, or by a blocked author
    */
-  add(encode: () => EncodedRumor | undefined, isLastHop: boolean): Input<Body> | undefined {
+  add(encode: () => EncodedRumor | undefined, { mark, hops, isOwn = false }: FactEffect): Answer | undefined {
     try {
       const rumor = encode();
       if (rumor === undefined) return undefined;
       const { by } = rumor.body.shown;
       if (by !== undefined && this.#bowl.trust?.isBlocked(by) === true) return undefined;
-      const { id } = rumor;
-      const body = this.#queued(rumor);
-      return { type: 'FirstAnswerGiven', to: this.to, id, seen: isLastHop ? undefined : this.#bowl.seen(id), body };
+      const { marks, reach, spent } = this.#settings;
+      const seen = hops === 0 ? undefined : this.#bowl.seen(rumor.id);
+      const answer: Answer = { type: 'FirstAnswerGiven', to: this.to, ...rumor, seen };
+      const known = reach === undefined ? seen && answer : reach.recall(answer, isOwn, marks, this.#bowl);
+      if (known === undefined && !isOwn && spent?.refuses(mark, by !== undefined, this.#bowl) === true)
+        throw unknownAnswer(mark);
+      return { ...(known ?? answer), body: this.#queued(rumor) };
     } catch (error) {
       if (!(error instanceof HearsayError && DATA_ERRORS.includes(error.code))) throw error;
       this.#dropped += 1;
@@ -80,7 +104,7 @@ export class NewSubscriberRumors {
     const bytes = rumor.body.bytes.length + OVERHEAD_BYTES;
     const isHeld = bytes <= UNLOADED_BYTES || this.#bytes + bytes <= ENCODED_SHARE * this.#bowl.limits.maxQueuedBytes;
     this.#reserve(isHeld ? bytes : UNLOADED_BYTES);
-    return isHeld ? rumor.body : { ...rumor.body, load: encoderOf(rumor, this.#marks, this.#bowl) };
+    return isHeld ? rumor.body : { ...rumor.body, load: encoderOf(rumor, this.#settings.marks, this.#bowl) };
   }
 
   /** Enforces `limits.maxQueuedBytes`, beyond which the host would kick the subscriber as a slow reader. */
@@ -93,4 +117,9 @@ export class NewSubscriberRumors {
       });
     this.#bytes += bytes;
   }
+}
+
+function unknownAnswer(mark: string): HearsayError {
+  const message = `An answer under \`${mark}\` repeats no known message, and may stem from one that must go no further, or that somebody else has signed. Offer a friend's message as you heard it, with its signature. For the user's own data, write \`marks.answer(mark, data, 'own')\`.`;
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'onWatch', message, value: 'hops-unknown' });
 }

@@ -55,7 +55,7 @@ export class Withdrawals {
    * An output of unknown origin counts as earlier until the app publishes its key again. One that is only in doubt is
    * handed back to the app.
    */
-  beats({ message, origin: { input } }: Output): boolean {
+  beats({ message, input }: Output): boolean {
     const name = this.#count === 0 ? undefined : this.#nameOf(message);
     if (name === undefined) return false;
     const { number, isPublishedAgain } = this.#latestOf(name);

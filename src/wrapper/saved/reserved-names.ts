@@ -2,9 +2,8 @@
  * The wires that `withGossip` uses itself, and the keys of its saved values. All of them start with `/~/gossip/`, which
  * keeps them apart from those of the wrapped agent.
  */
-import type { Mark, Wire } from '../../base/agent.ts';
+import type { Wire } from '../../base/agent.ts';
 import { isPeerId, isRumorId, type PeerId, type RumorId } from '../../base/ids.ts';
-import { isMark } from '../../marks/name-validation.ts';
 import { CONFIG_PATH, HELD_PATH, RUMORS_PATH, SKIP_PATH } from '../../marks/reserved-paths.ts';
 import type { PalsList, Timer } from '../core/inputs-and-effects.ts';
 import { PrefixedNames } from './prefixed-names.ts';
@@ -20,11 +19,6 @@ export const HELD_KEYS: PrefixedNames<RumorId> = new PrefixedNames(HELD_PATH, is
 export const QUARANTINE_KEYS: PrefixedNames<RumorId> = new PrefixedNames('/~/gossip/kept/', isRumorId);
 /** The keys of the saved values that record which peers have subscribed before. */
 export const SUBSCRIBER_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/gossip/subscriber/', isPeerId);
-/** The keys of the marks under which somebody else's message for a label has come. */
-export const LABELLED_KEYS: PrefixedNames<Mark> = new PrefixedNames(
-  '/~/gossip/labelled/',
-  (text): text is Mark => typeof text === 'string' && isMark(text),
-);
 /** The keys of a logged object's positions in its friends' logs. */
 export const CURSOR_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/gossip/cursor/', isPeerId);
 /** The wires of the watches that skip a backlog, and the keys of the unblocks for which that is done. */

@@ -1,6 +1,6 @@
 /** The bounds outside of items that docs/reference/limits.md marks with "Reports". */
 import { expect, test } from '@jest/globals';
-import type { Effect, LossCode, PeerId, RumorId } from '../../../src/index.ts';
+import type { Effect, LossCode, PeerId } from '../../../src/index.ts';
 import { MAX_FOLLOWED } from '../../../src/extensions/keepers/outbox-wire.ts';
 import { MAX_MUTED } from '../../../src/extensions/keepers/push-wire.ts';
 import { Contacts } from '../../../src/extensions/outbox/core/contacts.ts';
@@ -10,7 +10,6 @@ import { MAX_BLOCKED, unblock } from '../../../src/pals/block-list.ts';
 import { MAX_INVITES } from '../../../src/pals/invite-table.ts';
 import { DisconnectedSubscribers, MAX_PEERS } from '../../../src/runtime/host/rumors/disconnected-subscribers.ts';
 import { EchoGuard, MAX_PENDING } from '../../../src/wrapper/events/echo-guard.ts';
-import { AnswerReach } from '../../../src/wrapper/saved/answer-reach.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import { Circles, eventsOf } from '../../extensions/items/circles.ts';
 
@@ -50,11 +49,6 @@ test('a registration reports the blocked devices that it cannot mute', async () 
   };
   await new PushRegistrar(port as never, {} as never).register({} as never);
   expect(codes).toEqual(['muted-devices']);
-});
-
-test('forgotten hop limits of answers are reported once', () => {
-  const reach = new AnswerReach(new Map(), 1_024);
-  expect(reportsIn([...'abc'].flatMap((id) => reach.record(id as RumorId, 1)))).toMatchObject(evicted('answer-hops'));
 });
 
 test('a forgotten unblock is reported', () => {

@@ -1,6 +1,6 @@
 /** An answer of `onWatch` goes no further than the message that it repeats. */
 import { describe, expect, test } from '@jest/globals';
-import { bufferCount, concatMap, map, mergeMap, of, pipe } from 'rxjs';
+import { bufferCount, concatMap, delayWhen, firstValueFrom, map, mergeMap, of, pipe, Subject } from 'rxjs';
 import * as z from 'zod';
 import {
   defineMarks,
@@ -13,13 +13,14 @@ import {
 } from '../../../src/index.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
 import { befriend } from '../../support/nodes.ts';
-import { FAMILY, NOTE, only, Player, Table, type Note } from './table.ts';
+import { FAMILY, NOTE, Player, Table, type Note } from './table.ts';
 
 /** Saves each note, and offers all to a subscriber. It keeps the note `boom` in RAM, and fails. */
 class Archivist extends Player {
   rule: unknown = { ...NOTE, repeat: true };
   /** The form in which `onAgent` returns its effect. */
   form = (effect: Effect): Effects => effect;
+  offer = (note: Note): [Note, 'own'?] => [note];
   readonly #unsaved: Note[] = [];
 
   override async run(): Promise<void> {
@@ -38,7 +39,7 @@ class Archivist extends Player {
         throw new Error('boom');
       },
       onWatch: (_, { saved }) =>
-        [...saved.values(), ...this.#unsaved].map((note) => marks.answer('note', note as Note)),
+        ([...saved.values(), ...this.#unsaved] as Note[]).map((note) => marks.answer('note', ...this.offer(note))),
     };
     this.app = (await this.node.run('chat', withGossip(agent, { marks, ...this.sharing }))) as unknown as GossipApp;
     this.app.events$.subscribe((event) => this.events.push(event));
@@ -50,7 +51,9 @@ class Archivist extends Player {
 }
 
 /** Only Ann and Bob are friends yet. */
-async function archivists(changes: Partial<Pick<Archivist, 'rule' | 'form'>> & { readonly sharing?: object } = {}) {
+async function archivists(
+  changes: Partial<Pick<Archivist, 'rule' | 'form' | 'offer'>> & { readonly sharing?: object } = {},
+) {
   const table = Object.assign(new Table(), { keepers: [] });
   const make = (name: string): Archivist => Object.assign(new Archivist(name), { options: table.options }, changes);
   const [ann, bob, cat, dan] = [make('ann'), make('bob'), make('cat'), make('dan')];
@@ -149,7 +152,7 @@ describe('hops', () => {
     const note = { text: 'private', tags: [] };
     const version = (schema: z.ZodType<object>, notes: readonly object[]): Agent => {
       const marks = defineMarks({ note: schema });
-      const onWatch = () => notes.map((one) => marks.answer('note', one));
+      const onWatch = () => notes.map((one) => marks.answer('note', one, 'own'));
       return withGossip({ onPoke: () => marks.invent('note', note), onWatch }, { marks });
     };
     await table.replace(bob, version(z.object({ text: z.string() }), []));
@@ -158,7 +161,7 @@ describe('hops', () => {
     expect(ann.texts).toEqual(['public']);
   });
 
-  test('signed answers that `outgoing` has only rebuilt keep their author and hops', async () => {
+  test('signed answers that `outgoing` has left unchanged keep their author and hops', async () => {
     const { table, bot, ann, cat } = await Table.seated('link', (one) => (one.sharing = { hops: 2 }));
     const marks = defineMarks({ line: { schema: String, signed: true, repeat: true } });
     const answers: ReturnType<typeof marks.answer>[] = [];
@@ -171,7 +174,7 @@ describe('hops', () => {
     };
     const outgoing = pipe(
       bufferCount<{ mark: string; data: unknown }>(2),
-      mergeMap((pair) => pair.map(({ mark, data }) => ({ mark, data }))),
+      mergeMap((pair) => pair.map((one) => ({ ...one }))),
     );
     await table.replace(bot, withGossip(agent, { marks, outgoing } as never));
     await table.after(ann.app.publish('line', 'near', 1), ann.say('far'));
@@ -192,38 +195,95 @@ describe('hops', () => {
   });
 });
 
-describe('labels', () => {
-  /** Bob is in Ann's family, and Cat in Bob's. Cat subscribes anew after `send`. */
-  async function twoFamilies(send: (ann: Archivist, bob: Archivist, cat: Archivist) => Promise<unknown>[]) {
+describe('an answer that repeats no known message', () => {
+  const schema = z.object({ text: z.string() });
+  const HOPS_UNKNOWN = { error: { value: 'hops-unknown', message: expect.stringContaining("'own'") } };
+
+  /** Ann and Bob share a note each, and Bob keeps one. Then Cat becomes his friend, and Dan hers. */
+  async function inARow(changes: Parameters<typeof archivists>[0]) {
+    const { table, ann, bob, cat, dan } = await archivists(changes);
+    await table.after(...[ann, bob].map((one) => one.app.poke('share', { text: `of ${one.name}` })));
+    await table.leave(ann);
+    await table.restart(bob);
+    await table.after(befriend(bob.node, cat.node));
+    await table.after(befriend(cat.node, dan.node));
+    return { table, bob, cat, dan };
+  }
+
+  test.each([
+    [1, ['of bob']],
+    [2, ['of ann', 'of bob']],
+  ])('is found by its data under `repeat`, and gains no hop (%d)', async (hops, atCat) => {
+    const { bob, cat, dan } = await inARow({ rule: { schema, repeat: true }, sharing: { hops } });
+    expect([cat.texts, dan.texts, named(bob, 'answer-dropped')]).toEqual([atCat, [], []]);
+  });
+
+  test.each([
+    [1, {}],
+    [2, {}],
+    [2, { repeat: true }],
+  ])("is refused if it would sign a friend's data anew (%d hops, %j)", async (hops, rule) => {
+    const { bob, cat } = await inARow({ rule: { schema, signed: true, ...rule }, sharing: { hops } });
+    expect(cat.texts).toEqual(['of bob']);
+    expect(named(bob, 'answer-dropped')).toContainEqual(expect.objectContaining({ peer: cat.id, count: 1 }));
+  });
+
+  test("is refused once its mark has had a message without hops left, unless the app says `'own'`", async () => {
+    const offer = ({ text }: Note): [Note, 'own'?] => [
+      { text: `${text}!` },
+      text === 'of bob' ? 'own' : (undefined as never),
+    ];
+    const { bob, cat } = await inARow({ rule: schema, offer, sharing: { hops: 1 } });
+    expect(cat.texts).toEqual(['of bob!']);
+    expect(named(bob, 'answer-dropped').at(-1)).toMatchObject(HOPS_UNKNOWN);
+  });
+
+  test('is refused if it may be an own message with `hops: 0` that `outgoing` has stamped', async () => {
+    let stamp = 0;
+    const outgoing = map((one: { data: Note }) => ({ ...one, data: { text: `${one.data.text} ${(stamp += 1)}` } }));
+    const { table, bob, cat } = await archivists({ rule: schema, sharing: { outgoing } });
+    await table.after(bob.app.poke('keep', { text: 'mine' }), bob.app.publish('note', { text: 'mine' }, 0));
+    await table.after(befriend(bob.node, cat.node));
+    expect(cat.texts).toEqual([]);
+    expect(named(bob, 'answer-dropped').at(-1)).toMatchObject(HOPS_UNKNOWN);
+  });
+
+  test.each(['secret', 'boom'])("Ann's note `%s` for her family does not reach Bob's", async (text) => {
     const { table, ann, bob, cat } = await archivists();
     await table.after(befriend(bob.node, cat.node));
     await table.after(ann.node.pals.meet(bob.id, ['family']), bob.node.pals.meet(cat.id, ['family']));
-    await table.after(...send(ann, bob, cat));
+    bob.offer = (note) => (note.text === 'welcome' ? [note, 'own'] : [note]);
+    await table.after(
+      ann.app.poke('share', { text, for: FAMILY }),
+      bob.app.poke('keep', { text: 'welcome', for: FAMILY }),
+    );
     await table.leave(ann);
     await table.restart(bob);
     await table.pass(60_000);
-    return { bob, cat };
-  }
-
-  test.each(['secret', 'boom'])("Ann's note `%s` for her family does not reach Bob's", async (text) => {
-    const { bob, cat } = await twoFamilies((ann, bob, cat) => [
-      ann.app.poke('share', { text, for: FAMILY }),
-      bob.app.poke('keep', { text: 'by name', for: only(cat) }),
-      bob.app.poke('keep', { text: 'for all', for: {} }),
-    ]);
-    expect(cat.texts).toEqual(['by name', 'for all']);
-    expect(named(bob, 'answer-dropped').at(-1)).toMatchObject({
-      peer: cat.id,
-      count: 1,
-      error: { value: 'foreign-label', message: expect.stringContaining('`note`') },
-    });
+    expect([cat.texts, named(bob, 'answer-dropped')]).toEqual([['welcome'], []]);
   });
+});
 
-  test('a bot that has only received messages without a label still greets one', async () => {
-    const { bob, cat } = await twoFamilies((ann, bob) => [
-      ann.app.poke('share', { text: 'for Bob', for: only(bob) }),
-      bob.app.poke('keep', { text: 'welcome', for: FAMILY }),
-    ]);
-    expect([bob.texts, cat.texts, named(bob, 'answer-dropped')]).toEqual([['for Bob'], ['welcome'], []]);
+test.each(['link', 'outbox'] as const)(
+  'answers that `outgoing` delays go to their subscriber alone (%s)',
+  async (way) => {
+    const { table, bot, ann, cat } = await Table.seated(way);
+    const [marks, gate] = [defineMarks({ note: { schema: NOTE.schema, repeat: true } }), new Subject<void>()];
+    const agent: Agent = {
+      onWatch: (_, { src }) => (src === ann.id ? ['a', 'b'].map((text) => marks.answer('note', { text }, 'own')) : []),
+    };
+    await table.replace(bot, withGossip(agent, { marks, outgoing: delayWhen(() => gate) }));
+    gate.next();
+    await table.pass(60_000);
+    expect([ann.got, cat.got, named(bot, 'operator-dropped')]).toEqual([['a', 'b'], [], []]);
+  },
+);
+
+test('`marks.answer` fails a watch of any other path', async () => {
+  const { table, bot } = await Table.seated();
+  const marks = defineMarks({ note: NOTE.schema });
+  await table.replace(bot, withGossip({ onWatch: () => marks.answer('note', { text: 'for friends' }) }, { marks }));
+  await expect(table.until(firstValueFrom(bot.app.watch('/status')))).rejects.toMatchObject({
+    code: 'HEARSAY_BAD_EFFECT',
   });
 });

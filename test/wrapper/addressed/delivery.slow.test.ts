@@ -216,7 +216,7 @@ test('`onWatch` may return a note to every subscriber, and only its readers get 
     { text: 'for the family', for: FAMILY },
     { text: 'for all', for: {} },
   ];
-  const greeter: Agent = { onWatch: () => notes.map((note) => marks.answer('note', note)) };
+  const greeter: Agent = { onWatch: () => notes.map((note) => marks.answer('note', note, 'own')) };
   await table.until(bot.app.close());
   await table.after(bot.node.run('chat', withGossip(greeter, { marks })));
   await table.pass(60_000);

@@ -12,6 +12,8 @@ const inPairs = pipe(bufferCount<Message>(2), mergeAll());
 const LONG_BURST = Array.from({ length: MAX_WAITING + 20 }, (_, at) => `line ${at}`);
 const rebuilding = (wait: Promise<unknown>) =>
   concatMap(({ mark, data }: Message) => wait.then(() => ({ mark, data })));
+const copying = (wait: Promise<unknown>) =>
+  concatMap((one: Message) => wait.then(() => ({ ...one, data: JSON.parse(JSON.stringify(one.data)) as unknown })));
 
 function gate(): { readonly opened: Promise<void>; readonly open: () => void } {
   let open = (): void => undefined;
@@ -75,23 +77,6 @@ describe('an `audience` that reads the selected chat', () => {
     expect([ann.got, cat.got]).toEqual([['for Ann'], []]);
   });
 
-  test('refuses a rebuilt message only if the selection has changed meanwhile', async () => {
-    const { table, bot, ann, cat, chat, marks } = await withSelection();
-    const { opened, open } = gate();
-    await table.replace(bot, withGossip({}, { marks, outgoing: rebuilding(opened) } as never));
-    chat.selected = ann.id;
-    await table.after(bot.app.publish('note', { text: 'secret' }));
-    chat.selected = undefined;
-    open();
-    await table.after();
-    for (const { id } of [ann, cat]) {
-      chat.selected = id;
-      await table.after(bot.app.publish('note', { text: 'hello' }));
-    }
-    expect([ann.got, cat.got]).toEqual([['hello'], ['hello']]);
-    expect(named(bot, 'failed')).toMatchObject([{ error: { value: 'readers-changed' } }]);
-  });
-
   test('refuses every rebuilt message of a long burst', async () => {
     const { table, bot, ann, cat, chat, marks } = await withSelection();
     const { opened, open } = gate();
@@ -105,10 +90,10 @@ describe('an `audience` that reads the selected chat', () => {
   });
 });
 
-test('an `audience` that reads only the data addresses rebuilt messages', async () => {
+test('an `audience` that reads only the data addresses messages with new data', async () => {
   const { table, bot, ann, cat } = await Table.seated();
   const marks = defineMarks({ note: { ...NOTE, repeat: true } });
-  await table.replace(bot, withGossip({}, { marks, outgoing: rebuilding(Promise.resolve()) } as never));
+  await table.replace(bot, withGossip({}, { marks, outgoing: copying(Promise.resolve()) } as never));
   await table.after(...[ann, cat, ann].map((reader) => bot.whisper('hello', only(reader))));
   expect([ann.got, cat.got, named(bot, 'failed')]).toEqual([['hello', 'hello'], ['hello'], []]);
 });
@@ -129,9 +114,9 @@ describe('a block drops a message that waits', () => {
     expect([ann.heard, ann.told('missed')]).toEqual([['of Bob'], ['blocked 1']]);
   });
 
-  test('in an `incoming` that rebuilds it', async () => {
+  test('in an asynchronous `incoming`', async () => {
     const { opened, open } = gate();
-    const { circle, ann, bob, cat } = await circleOf('ann-bob ann-cat', { ann: { incoming: rebuilding(opened) } });
+    const { circle, ann, bob, cat } = await circleOf('ann-bob ann-cat', { ann: { incoming: copying(opened) } });
     await cat.say('of Cat');
     await bob.say('of Bob');
     await circle.pass(1_000);

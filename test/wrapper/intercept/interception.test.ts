@@ -178,7 +178,8 @@ test('an operator that has completed passes nothing, and one that repeats does n
     await run(nodes[0], { outgoing: take(2) }),
     await run(nodes[1], { incoming: pipe(take(1), repeat()) }),
   ];
-  for (const text of ['a', 'b', 'c']) await ann.app.publish('note', text);
+  for (const text of ['a', 'b']) await ann.app.publish('note', text);
+  await expect(ann.app.publish('note', 'c')).rejects.toMatchObject({ value: 'operator-ended' });
   await settle();
   expect(bob.got()).toEqual(['a', 'b']);
   await people.until(bob.app.close());
@@ -243,7 +244,7 @@ describe('answers', () => {
     expect(bob.reported('operator-dropped')).toEqual([]);
   });
 
-  test('that an operator delays go to nobody, and are reported', async () => {
+  test('that an operator delays are sent, and their subscription then ends', async () => {
     const { nodes, settle } = await row(2);
     const gate = new Subject();
     const ann = await run(nodes[0], { outgoing: delayWhen(() => gate) }, { onWatch: () => answers });
@@ -251,14 +252,14 @@ describe('answers', () => {
     await settle();
     gate.next(0);
     await settle();
-    expect([bob.got(), gate.observed]).toEqual([[], false]);
-    expect(ann.reported('operator-dropped')).toMatchObject([{ peer: nodes[1].id, count: 3 }]);
+    expect([bob.got(), gate.observed]).toEqual([['secret', 'a', 'b'], false]);
+    expect(ann.reported('operator-dropped')).toEqual([]);
   });
 
   test.each([
-    ['keep their author if they pass unchanged', (text: string) => text, 0],
-    ['lose their signature if they change', (text: string) => `${text}!`, 1],
-  ])('%s', async (_, change, author) => {
+    ['keep their author if they pass unchanged', (text: string) => text, true],
+    ['get no other author if they change', (text: string) => `${text}!`, false],
+  ])('%s', async (_, change, isSent) => {
     const { people, nodes, settle } = await row(2);
     const relay: Agent = {
       onAgent: (wire, sign) => save('signature', marks.heard(wire, sign)!.signature),
@@ -278,7 +279,7 @@ describe('answers', () => {
     const authors: unknown[] = [];
     (await run(cat)).app.received$.subscribe(({ by }) => authors.push(by));
     await settle();
-    expect(authors).toEqual([nodes[author]!.id]);
+    expect(authors).toEqual(isSent ? [nodes[0].id] : []);
   });
 });
 

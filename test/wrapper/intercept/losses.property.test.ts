@@ -82,6 +82,7 @@ test('each message leaves a pipeline unchanged, is dropped by the code of a step
       };
       const pipeline = new Pipeline('app.outgoing', (input$) => steps.reduce((all$, step) => step(all$), input$), {
         later: take,
+        refusalOf: () => undefined,
       });
       let atMs = 0;
       for (const [data, gapMs] of gapsMs.entries())
@@ -99,7 +100,10 @@ test('a long mute causes few reports, which list each message once', () => {
   const isOn$ = new rx.BehaviorSubject(false);
   const losses: Loss[] = [];
   const muted: Operator = (input$) => isOn$.pipe(rx.switchMap((isOn) => (isOn ? input$ : rx.EMPTY)));
-  const pipeline = new Pipeline('app.incoming', muted, { later: (loss) => losses.push(loss as Loss) });
+  const pipeline = new Pipeline('app.incoming', muted, {
+    later: (loss) => losses.push(loss as Loss),
+    refusalOf: () => undefined,
+  });
   const all = [...Array(300).keys()];
   for (const data of all) losses.push(...(pipeline.push({ mark: 'line', data }) as Loss[]));
   isOn$.next(true);

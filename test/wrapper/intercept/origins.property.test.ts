@@ -78,7 +78,10 @@ function history(seed: number, steps: Record<string, Draw>, given?: readonly str
   const operator: Operator = (input$) =>
     names.reduce((output$, name) => steps[name]!({ ms: () => random.below(20), time })(output$), input$);
   const outcomes: Outcome[] = [];
-  const pipeline = new Pipeline('notes.incoming', operator, { later: (outcome) => outcomes.push(outcome) });
+  const pipeline = new Pipeline('notes.incoming', operator, {
+    later: (outcome) => outcomes.push(outcome),
+    refusalOf: () => undefined,
+  });
   const people = ['ann', 'bob', undefined].slice(0, 1 + random.below(3));
   const inputs = Array.from({ length: pick([3, 8, 8, 8, 130]) }, (_, at) => {
     const by = pick(people);
@@ -88,10 +91,10 @@ function history(seed: number, steps: Record<string, Draw>, given?: readonly str
   time.schedule(() => void outcomes.push(...pipeline.close()), 300);
   time.flush();
   const outputs = outcomes.filter((outcome): outcome is Output => 'message' in outcome);
-  return outputs.map(({ message, origin }) => ({
+  return outputs.map(({ message, input }) => ({
     seed,
     names,
-    origin,
+    input,
     stems: stemsOf(message).map((at) => inputs[at]!),
   }));
 }
@@ -102,18 +105,12 @@ const outputsOf = (steps: Record<string, Draw>) =>
 test(`a spread and a synchronous map keep their own input (seed ${SEED})`, () => {
   const outputs = outputsOf(EXACT);
   expect(outputs.length).toBeGreaterThan(RUNS);
-  expect(outputs.find(({ origin, stems: [stem] }) => origin.input !== stem || origin.fields !== stem)).toBeUndefined();
+  expect(outputs.find(({ input, stems: [stem] }) => input !== stem)).toBeUndefined();
 });
 
-/** Finds an output that names another author or sender, or lifts a limit. */
+/** Finds an output that is traced to an input, and holds the data of another. */
 const wrongOf = (outputs: ReturnType<typeof history>) =>
-  outputs.find(({ origin: { fields }, stems }) =>
-    stems.some(
-      (stem) =>
-        (fields.hops ?? Infinity) > (stem.hops ?? Infinity) ||
-        (['id', 'src', 'by', 'person'] as const).some((field) => ![undefined, stem[field]].includes(fields[field])),
-    ),
-  );
+  outputs.find(({ input, stems }) => input !== undefined && stems.some((stem) => stem !== input));
 
 test('the drawn operators are all that RxJS exports', () => {
   const exported = Object.keys(operators).filter((name) => !['default', '__esModule', 'module.exports'].includes(name));
@@ -127,15 +124,14 @@ test(`no operator hides that it, or a later step, mixes two messages (seed ${SEE
   expect(Object.keys(EVERY_OPERATOR).filter(isWrong)).toEqual([]);
 });
 
-test(`no pipe of any operators names another author or sender, or lifts a limit (seed ${SEED})`, () => {
+test(`no pipe of any operators traces an output to another input (seed ${SEED})`, () => {
   const outputs = outputsOf({ ...ALL, ...EVERY_OPERATOR });
   expect(outputs.length).toBeGreaterThan(RUNS);
   expect(wrongOf(outputs)).toBeUndefined();
 });
 
-test(`no output names another author or sender, or lifts a limit (seed ${SEED})`, () => {
+test(`an output that may stem from several inputs is traced to none (seed ${SEED})`, () => {
   const outputs = outputsOf(ALL);
   expect(wrongOf(outputs)).toBeUndefined();
-  const authors = outputs.filter(({ origin }) => origin.input === undefined).map(({ origin }) => origin.fields.by);
-  expect(new Set(authors)).toEqual(new Set(['ann', 'bob', undefined]));
+  expect(outputs.some(({ input }) => input === undefined)).toBe(true);
 });

@@ -5,7 +5,6 @@ import { defineMarks, withGossip, type Agent, type Bowl, type Group, type Hearsa
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { room, row } from '../events/rooms.ts';
 
-const NOBODY = '0'.repeat(64);
 const marks = defineMarks({ note: { schema: z.string(), signed: true } });
 const bare = ({ mark, data }: Message): Message => ({ mark, data: `${data as string}!` });
 const spread = (one: Message): Message => ({ ...one, ...bare(one) });
@@ -28,7 +27,7 @@ async function run(node: HearsayNode, options: object = {}, group?: Group) {
   };
   const app = await node.run('notes', withGossip(agent, { marks, ...options }), group && { in: group });
   app.events$.subscribe(({ name }) => names.push(name));
-  return { app, got, warnings: () => names.filter((name) => name === 'origin-unknown').length };
+  return { app, got, failures: () => names.filter((name) => name === 'failed').length };
 }
 
 describe('`incoming`', () => {
@@ -43,7 +42,7 @@ describe('`incoming`', () => {
     gate.next(0);
     await settle();
     const own = (at: number) => ({ data: `${at}!`, by: nodes[at]!.id, src: nodes[at]!.id, admin: false });
-    return { got: bob.got, warnings: bob.warnings(), own };
+    return { got: bob.got, failures: bob.failures(), own };
   }
 
   test.each<[string, (gate: rx.Observable<unknown>) => unknown]>([
@@ -57,8 +56,8 @@ describe('`incoming`', () => {
         new rx.Observable((output) => input$.subscribe((one) => output.next(spread(one)))),
     ],
   ])('keeps each author for %s', async (_, make) => {
-    const { got, warnings, own } = await fromTwo(make);
-    expect([got, warnings]).toEqual([[own(0), own(2)], 0]);
+    const { got, failures, own } = await fromTwo(make);
+    expect([got, failures]).toEqual([[own(0), own(2)], 0]);
   });
 
   test.each<[string, () => unknown]>([
@@ -70,9 +69,9 @@ describe('`incoming`', () => {
       () => (input$: rx.Observable<Message>) =>
         new rx.Observable((output) => input$.subscribe((one) => output.next(bare(one)))),
     ],
-  ])('names nobody once authors differ, for %s, which it cannot observe', async (_, make) => {
-    const { got, warnings, own } = await fromTwo(make);
-    expect([got, warnings]).toEqual([[own(0), { data: '2!', src: NOBODY, admin: false }], 1]);
+  ])('refuses the outputs of %s, which it cannot observe', async (_, make) => {
+    const { got, failures } = await fromTwo(make);
+    expect([got, failures]).toEqual([[], 2]);
   });
 
   test('does not credit a map’s output to the message that a filter dropped', async () => {
@@ -95,14 +94,14 @@ describe('`incoming`', () => {
           rx.mergeMap((all) => all.map(bare)),
         ),
     ],
-  ])('names nobody for bare outputs that come %s, and says so once', async (_, make) => {
-    const { got, warnings } = await fromTwo(make);
-    expect([got, warnings]).toEqual([['0!', '2!'].map((data) => ({ data, src: NOBODY, admin: false })), 1]);
+  ])('refuses bare outputs that come %s', async (_, make) => {
+    const { got, failures } = await fromTwo(make);
+    expect([got, failures]).toEqual([[], 2]);
   });
 
   test.each([
     [spread, true],
-    [bare, false],
+    [(one: Message): Message => ({ ...bare(one), src: one.src!, by: one.by! }), false],
   ])('leaves an admin’s rights only to a traced output (%#)', async (make, admin) => {
     const { people, nodes, settle } = await row(2);
     const gate = new rx.Subject();
@@ -171,20 +170,10 @@ describe('`outgoing`', () => {
     expect((await afterLimited((gate) => behind(gate, spread))).got).toEqual([['near!', 'far!'], ['far!']]);
   });
 
-  test('gives a batch of whole messages the lowest limit', async () => {
-    const { ann, got } = await afterLimited(() =>
-      rx.pipe(
-        rx.bufferCount(2),
-        rx.map((data) => ({ mark: 'chat', data })),
-      ),
-    );
-    expect(got).toMatchObject([[[{ data: 'near' }, { data: 'far' }]], []]);
-    expect(ann.reported('origin-unknown')).toMatchObject([{ reason: expect.stringContaining('{ ...message, data }') }]);
-  });
-
-  test('hands back each output that may stem from a message with `hops: 0`', async () => {
-    const { ann, got } = await afterLimited((gate) => behind(gate, bare), 0);
+  test.each([0, 1])('hands back each output that may stem from a message with `hops: %d`', async (hops) => {
+    const { ann, got } = await afterLimited((gate) => behind(gate, bare), hops);
     expect(got).toEqual([[], []]);
-    expect(ann.reported('operator-dropped')).toMatchObject(['near!', 'far!'].map((data) => ({ value: [{ data }] })));
+    const reason = expect.stringContaining('{ ...message, data }');
+    expect(ann.reported('failed')).toMatchObject(['near!', 'far!'].map((data) => ({ value: [{ data }], reason })));
   });
 });

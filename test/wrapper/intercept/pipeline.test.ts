@@ -5,7 +5,7 @@ import type { Message, Operator } from '../../../src/wrapper/intercept/operator-
 import { Pipeline, type Output } from '../../../src/wrapper/intercept/pipeline.ts';
 
 function through(operator: Operator, ...all: unknown[]): readonly Output[] {
-  const pipeline = new Pipeline('notes.incoming', operator, { later: () => undefined });
+  const pipeline = new Pipeline('notes.incoming', operator, { later: () => undefined, refusalOf: () => undefined });
   return all.flatMap((data) => pipeline.push({ mark: 'note', data }) as Output[]);
 }
 
@@ -38,7 +38,7 @@ test('the messages that an operator still holds keep their origins after they ha
     1,
     2,
   );
-  expect(outputs.map(({ origin }) => origin.input?.data)).toEqual([1, undefined]);
+  expect(outputs.map(({ input }) => input?.data)).toEqual([1, undefined]);
 });
 
 test('data without tags stay the same object, also with a cycle', () => {

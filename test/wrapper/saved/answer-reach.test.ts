@@ -59,11 +59,11 @@ test('an entry only rises, and `raise` makes none', () => {
   expect(hops()).toEqual([2]);
 });
 
-test('an unclaimed entry makes room before an older claimed one, and the first eviction is reported', () => {
+test('an unclaimed entry makes room before an older claimed one', () => {
   const { reach, apply } = reachOf(2);
   apply(reach.record(idOf('a'), 0));
   apply(reach.record(idOf('b'), 0, false));
-  expect(apply(reach.record(idOf('c'), 0))).toEqual(['save c', expect.stringMatching(/ b$/), 'report']);
+  expect(apply(reach.record(idOf('c'), 0))).toEqual(['save c', expect.stringMatching(/ b$/)]);
   expect(apply(reach.record(idOf('d'), 0))).toEqual(['save d', expect.stringMatching(/ a$/)]);
 });
 

@@ -149,7 +149,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
   'It shapes a warning, a report or a notification, and no delivery.': [
     'chain-mirror MAX_SKIPPED',
     'changed-item MAX_TITLE_LENGTH',
-    'chosen-audience MAX_ANSWERS',
+    'own-repeats MAX_OWN_IDS',
     'evictions WARNING_SHARE',
     'failed-calls MAX_LISTED',
     'handler-object MAX_HANDED_BACK',
