@@ -13,8 +13,15 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(SEEDS)('history %i of the core keeps every promise', async (seed) => {
-  expect((await runOrShrink(pool, drawCore(seed))).violation).toBeUndefined();
+test.each(SEEDS)('history %i of the core keeps every promise, and prints no false alarm', async (seed) => {
+  const { violation, falseAlarms } = await runOrShrink(pool, drawCore(seed));
+  expect([violation, falseAlarms]).toEqual([undefined, []]);
+});
+
+test('a call that is repeated after a failed write has the readers of its repetition', async () => {
+  const steps = [{ do: 'farewell', by: 'Cat', change: 'tell', andBack: true, failWrite: 5 }] as const;
+  const { violation } = await runOrShrink(pool, { seed: 914_177, settings: { core: true, noOutbox: true }, steps });
+  expect(violation).toBeUndefined();
 });
 
 test.each(Object.entries(STORIES))(

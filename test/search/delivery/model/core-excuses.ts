@@ -37,7 +37,7 @@ export const CORE_EXCUSES = {
     class: 'limit',
     isCore: true,
     isTold: true,
-    manual: '`operator-ended` or `operator-dropped`.',
+    manual: '`operator-dropped`, after a crash at the next start.',
     applies({ reader, message, counted }) {
       const reports = reportsOn(message, reader, ['operator-dropped']);
       // The event hands back only the newest, and counts all.
@@ -61,10 +61,10 @@ export const CORE_EXCUSES = {
       return reports.some(({ lines }) => lines?.includes(message.number)) || reports.find(isSample);
     },
   },
-  'delayed-at-crash': {
+  'unsaved-at-crash': {
     class: 'choice',
     isCore: true,
-    manual: 'At a crash, the message is not promised.',
+    manual: 'A crash then loses the message without an event.',
     applies: ({ reader, message }) => reader.crashes.some(({ delayed }) => delayed.includes(message)),
   },
   'killed-before-emission': {

@@ -1,6 +1,6 @@
 /** The columns of the guarantees' table: to whom a line of the core is promised, and who may have it at all. */
 import { MINUTE, SECOND, type Person } from '../history.ts';
-import { delaysOwn, isAgent, isSlowAgent, setupOf, type Setup } from '../tables/core.ts';
+import { delaysOwn, isAgent, isSlowAgent, isUntraced, setupOf, type Setup } from '../tables/core.ts';
 import { REFUSED } from '../tables/outbox.ts';
 import type { Ledger, Message } from './ledger.ts';
 import type { Phone, Policy, Report } from './phone.ts';
@@ -28,9 +28,10 @@ export const refuses = (ledger: Ledger, from: Phone, to: Phone): boolean =>
 
 export const wasDurable = (phone: Phone, from: number): boolean => phone.policies(from).every((one) => !one.isVolatile);
 
-/** The manual's agent offers each line again, and under `repeat` only the addressed ones. */
+/** The manual's agent offers each line again, and under `repeat` mostly just the addressed ones. */
 export const offers = (ledger: Ledger, phone: Phone, { isForFriends }: Message): boolean =>
-  setupAt(ledger, phone).form === 'offering' && (ledger.settings.byContent ?? isForFriends) === true;
+  setupAt(ledger, phone).form === 'offering' &&
+  (ledger.settings.byContent ?? setupAt(ledger, phone).offersAll ?? isForFriends) === true;
 
 /**
  * A backlog promises a hop at any time. Any other hop is promised only while its two ends are connected, and so needs
@@ -82,7 +83,9 @@ export function isDueByOrder(ledger: Ledger, message: Message, reader: Phone): b
   const { by, tick, orderedFor, isLocal } = message;
   const setup = setupAt(ledger, by);
   const at = orderedFor?.get(reader);
-  if (at === undefined || isLocal || ledger.settings.pass || delaysOwn(setup) || isSlowAgent(setup)) return false;
+  // The manual's agent writes by pokes, which pass no handler.
+  const mayWait = delaysOwn(setup) || (setup.form === 'offering' && isSlowAgent(setup));
+  if (at === undefined || isLocal || ledger.settings.pass || mayWait) return false;
   return (
     wasDurable(reader, tick) &&
     openWays(ledger, message, reader, at, at).some(({ length }) => length === 2) &&
@@ -160,14 +163,16 @@ export function mayHaveLine(ledger: Ledger, reader: Phone, message: Message, tic
         const left = Math.min(hops, ledger.settings.pass ? hops : (setupAt(ledger, next).maxHops ?? hops)) - 1;
         return maySend(ledger, message, from, next, isFirst) && reaches(next, left, false);
       }));
-  const limits = by.policies(message.tick, message.leftAt).map(({ hops }) => hops);
+  const limits = by
+    .policies(message.tick, (!ledger.settings.pass && message.fixedAt) || message.leftAt)
+    .map(({ hops }) => hops);
   // A walk uses up no hops.
   return reaches(by, isForFriends ? 1 : ledger.settings.pass ? ledger.phones.length : Math.max(...limits), true);
 }
 
 function maySend(ledger: Ledger, message: Message, from: Phone, to: Phone, isFirst: boolean): boolean {
-  const { tick, leftAt, isForFamily } = message;
-  const until = isFirst && !ledger.settings.pass && !offers(ledger, from, message) ? leftAt : undefined;
+  const { tick, leftAt, fixedAt = leftAt, isForFamily } = message;
+  const until = isFirst && !ledger.settings.pass && !offers(ledger, from, message) ? fixedAt : undefined;
   const tells = (policy: Policy): boolean =>
     policy.hops > 0 &&
     !policy.blocked.includes(to) &&
@@ -193,11 +198,9 @@ const isTakenBack = ({ by, takenBackFrom }: Message, reader: Phone): boolean =>
 function isBarredBefore(ledger: Ledger, { by, tick, behind = [], isForFamily }: Message, reader: Phone): boolean {
   const last = behind.findLast(({ whom }) => whom === reader.person);
   if (last === undefined || !last.isSaved || last.isOn !== (last.list === 'blocked')) return false;
-  // A line that waits for the app's own code gets the readers of the moment at which it leaves.
-  const setup = setupAt(ledger, by);
   const changes = [...ledger.choices, ...ledger.messages.flatMap((one) => one.behind ?? [])];
   const isUndone = changes.some((one) => one.by === by && one.whom === last.whom && one.tick > tick);
-  if (isUndone && (delaysOwn(setup) || isSlowAgent(setup))) return false;
+  if (isUndone && isUntraced(setupAt(ledger, by))) return false;
   const bars = ({ tell }: Policy): boolean =>
     last.list === tell || (last.list === 'friends' && !/pals|anybody/.test(tell));
   return last.list === 'blocked' || isForFamily === true || by.policies(tick, tick).every(bars);

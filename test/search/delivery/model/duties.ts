@@ -171,11 +171,11 @@ function mayBeHeldUp({ settings, messages, relayChangedAt }: Ledger, reader: Pho
   return !settings.noOutbox && messages.some(isAbsent);
 }
 
-/** An event, or a line that `outgoing` delays, is published or reported, unless the process dies first. */
+/** An event, or a line that `outgoing` delays, is published or reported, unless the process dies before its write. */
 function unaccounted({ settings }: Ledger, author: Phone, messages: readonly Message[]): readonly Verdict[] {
   const isOffering = setupOf(settings, author.person).form === 'offering';
   const spent = new Map<Report, number>();
-  const isAccounted = ({ tick, atMs }: Message): boolean => {
+  const isAccounted = ({ tick, atMs, isAccepted }: Message): boolean => {
     const isNear = (one: Pick<Report, 'tick' | 'atMs'>): boolean =>
       one.tick > tick && (one.atMs ?? 0) < atMs + 2 * MINUTE;
     // Events are not shared from a failed write until the restart.
@@ -188,7 +188,10 @@ function unaccounted({ settings }: Ledger, author: Phone, messages: readonly Mes
       (name === 'stranded' && code === 'closed' && !wasDurable(author, tick)) ||
       // The manual's agent saves a line's text itself, so its disk does not show whether the log has that line.
       (name === 'stranded' && isOffering && (code === 'closed' || code === 'closed-unheard'));
-    if (author.crashes.some(isNear) || author.reports.some(coversAll)) return true;
+    // The start after a crash counts the lines whose calls have resolved, and that waited in `outgoing`.
+    const isCounted = isAccepted === true && wasDurable(author, tick) && !settings.pass;
+    const isHandedBack = isCounted && author.reported(['operator-dropped'], tick) > 0;
+    if ((!isCounted && author.crashes.some(isNear)) || isHandedBack || author.reports.some(coversAll)) return true;
     const report = author.reports.find((one) => counts(one) && isNear(one) && (spent.get(one) ?? 0) < one.count);
     if (report) spent.set(report, (spent.get(report) ?? 0) + 1);
     return report !== undefined;

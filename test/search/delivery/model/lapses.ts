@@ -180,8 +180,11 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     manual: 'It does not travel through the log, so it can overtake the log.',
     promises: ['order'],
     applies: ({ settings, phones }, { message }) =>
-      (settings.byContent ?? settings.addressed) !== undefined &&
-      phones.some((phone) => message?.holders.has(phone) && setupOf(settings, phone.person).form === 'offering'),
+      phones.some((phone) => {
+        const { form, offersAll } = setupOf(settings, phone.person);
+        const offersAny = (settings.byContent ?? settings.addressed ?? offersAll) !== undefined;
+        return offersAny && form === 'offering' && message?.holders.has(phone);
+      }),
   },
   'forgotten-by-copy': {
     class: 'inherent',

@@ -54,8 +54,12 @@ export interface Message extends Draft {
   readonly holders: Map<Phone, number>;
   /** A call that a fault has cut off stays `open`, and may or may not take effect. */
   state: 'open' | 'saved' | 'refused';
-  /** In the core: when its readers were decided, which is at its call unless it had to wait. */
+  /** In the core: when it entered the log, which is at its call unless it had to wait. */
   leftAt?: number | undefined;
+  /** When its readers were decided, if that was earlier. */
+  fixedAt?: number | undefined;
+  /** Its call has resolved, perhaps as it entered `outgoing`. */
+  isAccepted?: true;
   /**
    * The friends whom its author barred right after it, or admitted right before it, while nothing failed. Each has a
    * tick at which the policy was that of the line's place in the program.

@@ -10,8 +10,8 @@ export const LABELS = ['family', 'work'] as const;
 const WHOS = ['mutuals', 'targets', 'pals', 'anybody', ...LABELS] as const;
 /** These operators keep the order, and delay each line by a microtask, or the odd ones by a microtask or a timer. */
 const IN_ORDER = ['awaits', 'looksUp', 'delaysOdd'] as const;
-/** These values of `outgoing` change a line for one person: at once, after a delay, and in a new object. */
-const EDITS = ['edits', 'editsLater', 'rewrites'] as const;
+/** These values of `outgoing` change a line for one person: at once, after a delay, and in a new object. The last drops its readers. */
+const EDITS = ['edits', 'editsLater', 'rewrites', 'unaddresses'] as const;
 
 /** A value of `hear` or `tell`, with a label by its name. */
 export type WhosName = (typeof WHOS)[number];
@@ -55,9 +55,12 @@ export const TRAITS = {
   handler: { percent: 55, values: ['slow', 'slow', 'slow', 'throws', 'emits', 'observes'] },
   /** The manual's agent returns a promise of its effects. */
   onPoke: { percent: 20, values: ['slow'] },
+  /** The manual's agent offers every line, also under `repeat` and `signed`. */
+  offersAll: { percent: 30, values: ON },
   /** It throws at the first subscription of each peer in a run. */
   onWatch: { percent: 25, values: ['slow', 'throws'] },
-  incoming: { percent: 40, values: ['delays', 'filters', 'throws', 'retries', ...IN_ORDER] },
+  /** `rebuilds` emits a new object for the odd lines, after a delay. */
+  incoming: { percent: 40, values: ['delays', 'filters', 'throws', 'retries', 'rebuilds', ...IN_ORDER] },
   /** `local` sets `hops: 0`, `rebuilds` emits a new object after a delay, and `overtakes` delays the odd lines. */
   outgoing: {
     percent: 50,
@@ -111,6 +114,7 @@ export const CORE_STEPS = {
     toAll: [false, true],
     andBack: [false, false, true],
     inHandler: [false, true],
+    awaited: [false, true],
   },
   quit: { atOnce: [3, 12, 40], turnMs: [0, 20, 500, 2_500] },
   closeAtLine: {},
@@ -335,7 +339,10 @@ export const isSlowAgent = (setup: Setup): boolean =>
   isAgent(setup) && [setup.handler, setup.onPoke, setup.onWatch].includes('slow');
 
 export const delaysOwn = ({ outgoing }: Setup): boolean =>
-  outgoing !== undefined && !['filters', 'throws', 'local', 'edits'].includes(outgoing);
+  outgoing !== undefined && !['filters', 'throws', 'local', 'edits', 'unaddresses'].includes(outgoing);
+
+/** An output that stems from no single input is a new message, with the readers of its own moment. */
+export const isUntraced = ({ outgoing }: Setup): boolean => outgoing === 'rebuilds' || outgoing === 'rewrites';
 
 export const isSigned = ({ unsigned, pass, byContent }: History['settings']): boolean =>
   !unsigned && !pass && !byContent;

@@ -42,6 +42,8 @@ export interface Args {
   readonly andBack?: boolean;
   /** The handler of a friend's line makes the calls. */
   readonly inHandler?: boolean;
+  /** That handler awaits its calls. */
+  readonly awaited?: boolean;
   /** Each turn of the event loop takes this long during the step. */
   readonly turnMs?: number;
   /** What `onWatch` does at a friend whom it has accepted. */

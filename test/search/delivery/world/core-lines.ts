@@ -3,7 +3,7 @@ import type { PeerId } from '../../../../src/base/ids.ts';
 import { machine } from '../../machine/machine.ts';
 import { SECOND, type Step } from '../history.ts';
 import type { Message } from '../model/ledger.ts';
-import { delaysOwn, isSlowAgent, setupOf } from '../tables/core.ts';
+import { delaysOwn, isSlowAgent, isUntraced, setupOf } from '../tables/core.ts';
 import { addressLine, isRightlyRefused, type Address } from './addressed-lines.ts';
 import { hasMark, textOf } from './app.ts';
 import { running } from './computer.ts';
@@ -33,7 +33,9 @@ export function startLines(device: Device, step: Partial<Step>, count: number): 
     for (const { message, line } of failed) {
       const core = running(device.core);
       message.holders.set(message.by, device.world.ledger.tick());
-      await hasFailed(device, send(device, core, Object.assign(message, { state: 'open', leftAt: undefined }), line));
+      // It is a new call, which follows the changes of trust since the first.
+      Object.assign(message, { state: 'open', leftAt: undefined, fixedAt: undefined, behind: [...device.changing] });
+      await hasFailed(device, send(device, core, message, line));
     }
   };
 }
@@ -106,13 +108,14 @@ function startLine(device: Device, step: Partial<Step>, address: Address | undef
   const mark = step.extra && hasMark(version, 'extra-line') ? 'extra-line' : 'line';
   const isOdd = mayBeOdd && world.ledger.messages.length % 4 === 1;
   const behind = [...device.changing];
-  const mayWait = delaysOwn(setup) || isSlowAgent(setup) || disk.mayFail || behind.length > 0;
-  // A label's members are those of the moment at which the line leaves, or is offered.
-  const isOpenEnded = address?.data.to !== undefined && (mayWait || setup.form === 'offering');
+  const isFixed = !disk.mayFail && behind.length === 0 && !isUntraced(setup);
+  // A label's members are those of the call, unless the line is repeated or offered, or the model does not know them.
+  const isOpenEnded = address?.data.to !== undefined && (!isFixed || setup.form === 'offering');
   const draft = isOpenEnded ? { isForFriends: true, isForFamily: true } : address?.draft;
   const isLocal = isOdd && keepsOdd(setup);
   const message = world.ledger.write(phone, { kind: 'line', mark, bytes: step.bytes, isLocal, behind, ...draft });
-  if (!mayWait) message.leftAt = message.tick;
+  if (isFixed) message.fixedAt = message.tick;
+  if (isFixed && !delaysOwn(setup) && !isSlowAgent(setup)) message.leftAt = message.tick;
   const text = textOf(message.number, step.bytes);
   return send(device, core, message, { text, note: 'p.s.', ...(isOdd && { odd: true }), ...address?.data });
 }
@@ -122,11 +125,13 @@ function send(device: Device, core: CoreApp, message: Message, line: Line): Call
   const setup = setupOf(world.settings, phone.person);
   core.impostor = undefined;
   const result = core.send(message.mark, line);
+  device.calls.push(result);
   // The app's state changes in its next statement. For a handler's effect, `audience` rightly runs later.
   if (setup.form !== 'offering') core.impostor = node.pals.targets().find((id) => id !== line.person);
   result?.then(
     (id) => {
       if (!device.isOn || device.node !== node) return;
+      message.isAccepted = true;
       if (id !== undefined || !delaysOwn(setup)) noteLeft(device, message);
       else if (setup.outgoing === 'overtakes' && setup.form !== 'offering' && !line.odd)
         world.ledger.broke('call-works', `${message.name} passes \`outgoing\` at once, and its call gives no id`);
@@ -152,13 +157,14 @@ async function hasFailed(device: Device, { message, line, result }: Call): Promi
 
 function isExpected(device: Device, message: Message, line: Line, error: unknown): boolean {
   const { code, value } = error as Record<string, unknown>;
-  const { schema } = setupOf(device.world.settings, device.phone.person);
+  const { schema, outgoing } = setupOf(device.world.settings, device.phone.person);
   if (code === 'HEARSAY_CLOSED') return !device.isOpen;
   if (String(error).includes('`hops` is 0')) return device.phone.policies(message.tick).some(({ hops }) => hops === 0);
   if (!isUnreachable(error))
     return isRefusal(error) || (line.odd === true && (device.version === 'strict' || message.isLocal === true));
   // A change of trust takes effect before its write has ended.
   device.glance();
+  if (value === 'readers-changed') return outgoing === 'unaddresses' && (line.person ?? line.to) !== undefined;
   if (value === 'dropped-field') return schema === 'forgets';
   return (
     (value === 'offline' && !device.isDurable) ||

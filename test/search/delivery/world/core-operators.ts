@@ -27,8 +27,6 @@ interface Port {
   delayed(line: Line): void;
   /** An own line leaves an `outgoing` that has an order of its own. */
   emitted(line: Line): void;
-  /** An own line leaves `outgoing` with other data, in a new object. */
-  rewritten(line: Line): void;
   /** A line has entered an operator that delays it for this long. */
   waits(operator: 'incoming' | 'outgoing', ms: number): void;
   declined(line: Line): void;
@@ -54,6 +52,10 @@ export function interceptorsOf(setup: Setup, port: Port): object {
     looksUp: pipe(enters, concatMap(lookUp)),
     delaysOdd: pipe(enters, delaysOdd),
     delays: pipe(enters, delays('incoming')),
+    rebuilds: pipe(
+      enters,
+      concatMap((message) => Promise.resolve(declines(message) ? { mark: message.mark, data: message.data } : message)),
+    ),
     filters: filter((message) => !declines(message)),
     throws: tap((message) => throwIf(declines(message))),
     retries: pipe(
@@ -72,10 +74,8 @@ export function interceptorsOf(setup: Setup, port: Port): object {
     ),
     edits,
     editsLater: pipe(delay(DELAY_MS / 10), edits),
-    rewrites: pipe(
-      concatMap(({ mark, data }: Message) => timer(DELAY_MS / 10).pipe(map(() => ({ mark, data: edited(data) })))),
-      tap(({ data }) => port.rewritten(data as Line)),
-    ),
+    rewrites: concatMap(({ mark, data }) => timer(DELAY_MS / 10).pipe(map(() => ({ mark, data: edited(data) })))),
+    unaddresses: map((message) => ({ ...message, data: unaddressed(message.data) })),
     delays: delays('outgoing'),
     filters: filter(({ data }) => !isOdd(data)),
     throws: tap(({ data }) => throwIf(isOdd(data))),
@@ -100,6 +100,11 @@ export const keepsOdd = ({ outgoing }: Setup): boolean => /filters|throws|local/
 function edited(data: unknown): Line {
   const line = data as Line;
   return line.person === undefined ? line : { ...line, text: `${line.text}!` };
+}
+
+function unaddressed(data: unknown): Line {
+  const { person: _person, to: _to, ...line } = data as Line;
+  return line;
 }
 
 function isOdd(data: unknown, note?: (line: Line) => void): boolean {

@@ -72,6 +72,8 @@ export class Device extends Computer {
   readonly greeted = new Set<string>();
   /** The numbers that `received$` has emitted, which stand for the saved state of a target. */
   readonly received = new Set<number>();
+  /** The calls of the core's app, for a handler that awaits them. */
+  readonly calls: (Promise<unknown> | undefined)[] = [];
   /** The changes of trust that have been called, and have not settled. */
   readonly changing = new Set<Choice>();
   lastLineId: string | undefined;
@@ -290,7 +292,8 @@ export class Device extends Computer {
     // Until `node.run` has resolved, a refusal reaches only a logger.
     if (this.phone.reported(['invalid-data'], this.phone.startedAt) === 0 && this.#hasNoted('invalid-data'))
       this.#told({ name: 'invalid-data' }, 'app');
-    const delayed = [...(this.core?.delayed ?? []), ...(this.core?.observed ?? [])];
+    // An app without a log saves no count of the lines in its operator.
+    const delayed = [...((!this.isDurable && this.core?.delayed) || []), ...(this.core?.observed ?? [])];
     this.phone.crashes.push({
       tick: this.world.ledger.tick(),
       atMs: machine.time.nowMs,

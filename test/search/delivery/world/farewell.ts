@@ -1,8 +1,9 @@
-/** A program that says goodbye to friends, bars each, and writes on, all in one tick and without an `await`. */
+/** A program that says goodbye to friends, bars each, and writes on, all in one tick. Only a handler may then await all. */
 import { machine } from '../../machine/machine.ts';
 import { SECOND, type Step } from '../history.ts';
 import type { Choice, Message } from '../model/ledger.ts';
 import { LABEL } from './app.ts';
+import { running } from './computer.ts';
 import { whosOf, type Reaction } from './core-app.ts';
 import { draftPlainly, runInHandler, startLines } from './core-lines.ts';
 import type { Device } from './device.ts';
@@ -14,11 +15,11 @@ export async function farewell(device: Device, step: Step): Promise<unknown> {
   const { world, phone } = device;
   const { ledger } = world;
   const friends = friendsFor(device, step);
-  const startedAt = ledger.tick();
   const ends: (() => Promise<unknown>)[] = [];
   /** Each with the tick of the policy that decides its readers, unless that is the last one. */
   const promised: [line: Message, reader: Device, tick?: number][] = [];
   const program: Reaction = (canReturn) => {
+    const firstCall = device.calls.length;
     const first = ledger.messages.length - (step.inHandler ? 0 : (step.burst ?? 0));
     for (const friend of friends) {
       ends.push(startLines(device, step, 2));
@@ -32,12 +33,9 @@ export async function farewell(device: Device, step: Step): Promise<unknown> {
       for (const line of device.isDurable ? ledger.messages.slice(-3) : [])
         for (const friend of friends) promised.push([line, friend]);
     }
-    // Known issues has the returned line that overtakes `configure`.
-    if (!canReturn || step.change === 'tell' || phone.policy.hops === 0) return undefined;
-    const returned = draftPlainly(device);
-    // A handler's effects can precede the calls that it has made.
-    ledger.messages.at(-1)?.holders.set(phone, startedAt);
-    return returned;
+    if (!canReturn || phone.policy.hops === 0) return undefined;
+    if (step.awaited) running(device.core).awaited = Promise.allSettled(device.calls.slice(firstCall));
+    return draftPlainly(device);
   };
   if (friends.length === 0) return false;
   if (step.inHandler) await runInHandler(device, program);
@@ -76,6 +74,7 @@ function startChange(device: Device, { change = 'blocked' }: Step, { id, phone }
         ? node.pals[bars ? 'block' : 'unblock'](id)
         : node.pals[bars ? 'part' : 'meet'](id, change === 'family' ? [LABEL] : []);
   device.changing.add(choice);
+  device.calls.push(call);
   const changing = call
     .then(() => {
       choice.isSaved = true;

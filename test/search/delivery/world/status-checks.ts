@@ -50,8 +50,6 @@ export async function checkStreams(device: Device): Promise<void> {
 export function checkCoreReport(device: Device, core: CoreApp, report: Report): void {
   const { world, phone, disk, name } = device;
   const setup = setupOf(world.settings, phone.person);
-  if (report.name === 'audience-unsure' && setup.outgoing !== 'rewrites' && setup.outgoing !== 'rebuilds')
-    world.ledger.broke('prints', `${name} warns of its readers, although \`outgoing\` is traced`);
   if (report.detail !== 'onAgent') return checkPrinted(device, report);
   const mayGiveUp = setup.closeTimeoutMs !== undefined || isSlowAgent(setup) || disk.mayFail || machine.turnMs > 0;
   if (report.count > core.openStreams && !mayGiveUp)
@@ -62,28 +60,9 @@ export function checkCoreReport(device: Device, core: CoreApp, report: Report): 
   });
 }
 
-/** `audience` has moved while a line waited in an `outgoing` that changes and rebuilds it. */
-export function expectWarning(device: Device, core: CoreApp): void {
-  const { world, phone, disk, name } = device;
-  world.ledger.afterStep.push(() => {
-    const isRunning = device.core === core && device.isOpen && !disk.mayFail;
-    if (
-      isRunning &&
-      setupOf(world.settings, phone.person).schema !== 'forgets' &&
-      phone.reports.every((one) => one.name !== 'audience-unsure')
-    )
-      world.ledger.broke('prints', `${name} does not warn that its readers may be wrong`);
-  });
-}
-
 /** A node prints each kind of loss once, so only the first report of a history is sure to have a line. */
 function checkPrinted({ world: { ledger }, name }: Device, report: Report): void {
-  if (
-    !/^(store-failed|bad-rumor|audience-unsure|operator-dropped|events-not-shared|quarantine-full|lagged)$/.test(
-      report.name,
-    )
-  )
-    return;
+  if (!/^(store-failed|bad-rumor|operator-dropped|events-not-shared|quarantine-full|lagged)$/.test(report.name)) return;
   // `failed` has the exception of `accept`.
   if (report.reason === 'failed') return;
   if (ledger.phones.some(({ reports }) => reports.some((one) => one !== report && one.name === report.name))) return;
