@@ -6,6 +6,9 @@ import { CONFIG_PATH } from './reserved-paths.ts';
 /** The key under which the version vectors of the fields in {@link CONFIG_PATH} are saved. */
 export const VERSIONS_KEY = '/~/gossip/versions';
 
+/** `pinConfig` saves this in place of an unstated `hops`, whose default depends on `tell`. It is no user's choice. */
+export const PINNED_DEFAULT = null;
+
 /** Up to 0.12, a `tell` with a label was saved with `hops: 0`, and the real limit in `hopsBesideLabel`. */
 export function fromSaved(saved: unknown): unknown {
   const { hopsBesideLabel, hops, ...rest } = Object(saved) as Readonly<Record<string, unknown>>;
@@ -26,7 +29,9 @@ export const configPermissiveness: Permissiveness = (_field, value) =>
  */
 export function choicesIn(read: (key: string) => unknown, our: PeerId): Registers {
   const versions = (read(VERSIONS_KEY) ?? {}) as Readonly<Record<string, RegisterVersion>>;
-  const chosen = Object.entries(Object(fromSaved(read(CONFIG_PATH))) as object).filter(isConfigField);
+  const chosen = Object.entries(Object(fromSaved(read(CONFIG_PATH))) as object)
+    .filter(isConfigField)
+    .filter(([, value]) => value !== PINNED_DEFAULT);
   return Object.fromEntries(
     chosen.map(([field, value]) => [field, [value, versions[field] ?? nextVersion(undefined, our, 0)]]),
   );

@@ -76,7 +76,7 @@ describe('the config', () => {
       expect(passing.pass).toBe(pass);
       const faults = [
         errorOf(() => gossipConfig({ pass }, 15)),
-        errorOf(() => gossipConfig({ hops: 0, pass }, 15)),
+        errorOf(() => gossipConfig({ tell: 'anybody', pass }, 15)),
         errorOf(() => configChange({ pass }, 15, DEFAULT_GOSSIP_CONFIG, passing)),
         errorOf(() => configChange({ hops: 1 }, 15, passing, passing)),
       ];
@@ -89,6 +89,21 @@ describe('the config', () => {
       expect(configChange({ hops: 1, pass: false }, 15, passing, passing)).toEqual({ hops: 1, pass: false });
     },
   );
+
+  test("under 'stem', a change to fewer hops than the code's is refused, except for 0", () => {
+    const code = gossipConfig({ hops: 5, pass: 'stem' }, 15);
+    expect(errorOf(() => configChange({ hops: 4 }, 15, code, code)).field).toBe('hops');
+    expect(errorOf(() => configChange({ pass: 'stem' }, 15, { ...code, hops: 4, pass: true }, code)).field).toBe(
+      'hops',
+    );
+    for (const change of [{ hops: 0 }, { hops: 5 }, { hops: 6 }, { hops: 4, pass: true }])
+      expect(configChange(change, 15, code, code)).toEqual(change);
+  });
+
+  test('a saved config with too few hops for `pass` still lets the user narrow `tell`', () => {
+    const code = gossipConfig({ hops: 5, tell: 'pals', pass: 'stem' }, 15);
+    expect(configChange({ tell: 'mutuals' }, 15, { ...code, hops: 1 }, code)).toEqual({ tell: 'mutuals' });
+  });
 
   test('a stem also needs two hops in the code, because rumors leave it with those', () => {
     const own = gossipConfig({ hops: 3 }, 15);
@@ -111,20 +126,20 @@ describe('a saved config under other code', () => {
   });
 
   test('saved values that this code does not know become the defaults, which are the narrowest', () => {
-    const saved = { hops: 'far', hear: 'everyone', tell: 7, pass: 'stem' };
+    const saved = { hops: 'far', hear: 'everyone', tell: 7, pass: 'twig' };
     expect(configInEffect(saved, 15, DEFAULT_GOSSIP_CONFIG)).toEqual({
       config: DEFAULT_GOSSIP_CONFIG,
       clamped: ['hops', 'hear', 'tell', 'pass'],
     });
   });
 
-  test('saved passing is off if the clamped hops or the code have fewer than two', () => {
+  test('saved passing stays on if the clamped hops or the code have fewer than two', () => {
     const saved = gossipConfig({ hops: 5, pass: 'stem' }, 15);
     expect(configInEffect(saved, 1, saved)).toEqual({
-      config: { ...saved, hops: 1, pass: false },
-      clamped: ['hops', 'pass'],
+      config: { ...saved, hops: 1 },
+      clamped: ['hops'],
     });
-    expect(configInEffect(saved, 15, DEFAULT_GOSSIP_CONFIG).clamped).toEqual(['pass']);
+    expect(configInEffect(saved, 15, DEFAULT_GOSSIP_CONFIG).config.pass).toBe('stem');
     expect(configInEffect(saved, 15, saved)).toEqual({ config: saved, clamped: [] });
   });
 
