@@ -11,7 +11,10 @@ export const REMOVED_OPTIONS = {
     keep: '`storeForFriends` replaces it',
     groupProtocol: 'every new group has protocol v3',
   },
-  withGossip: { keep: '`durable` replaces it' },
+  withGossip: {
+    keep: '`durable` replaces it',
+    passWithOneHop: '`pass` hides nothing with one hop. Give `hops: 2` or more, or leave `pass` out',
+  },
   group: { keep: '`retention` replaces it', 'files.keep': '`files.quota` replaces it' },
   send: { keep: '`ephemeral: true` replaces `keep: false`' },
   command: { '--carry': '`--relay` replaces it', '--group-protocol': 'every new group has protocol v3' },

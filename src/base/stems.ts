@@ -1,6 +1,6 @@
 /**
- * The interface between proxy passing with `passWaitMs` and the outbox. A stem is a rumor on its way to a proxy.
- * Sans-I/O.
+ * The interface of proxy passing to the node's close, and with `passWaitMs` to the outbox. A stem is a rumor on its way
+ * to a proxy. Sans-I/O.
  */
 import type { PeerId, RumorId } from './ids.ts';
 
@@ -25,6 +25,10 @@ export interface MailedStem {
 
 /** The value at {@link STEMS_PEEK}. */
 export interface StemsView {
+  /** How many rumors that may be the user's own have yet to reach a proxy. */
+  unhandedCount(): number;
+  /** Whether a proxy on a link has yet to answer. */
+  awaitsProxy(): boolean;
   needs(): ReadonlySet<StemNeed>;
   mailed(): readonly MailedStem[];
   /** Why further own messages of these sizes could not all wait for their proxies. */
@@ -32,4 +36,6 @@ export interface StemsView {
 }
 
 export const STEMS_WIRE = '/~/gossip/stems';
+/** The mark of the fact on {@link STEMS_WIRE} with which a closing node hands its stems to their proxies. */
+export const HAND_OVER = 'hand-over';
 export const STEMS_PEEK = '/x/~/gossip/stems';

@@ -2,11 +2,14 @@
  * The waits for queued events and acknowledgements when a node closes or leaves a topic. Each lasts
  * `limits.closeTimeoutMs` at most. Unless the user has set that, a wait for the apps goes on while their queues shrink.
  */
+import { filter, firstValueFrom } from 'rxjs';
 import type { Clock } from '../base/clock.ts';
+import { HAND_OVER, STEMS_PEEK, STEMS_WIRE, type StemsView } from '../base/stems.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { Subscriber } from '../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';
+import { HOLDING_PEEK } from '../wrapper/saved/peek-paths.ts';
 import type { RunningApp } from './running-app.ts';
 
 /** How many rumors each connected peer has not acknowledged. */
@@ -143,12 +146,30 @@ export class ShutdownDrain {
     else refuse();
   }
 
+  /** Passes the rumors that the apps hold to their proxies, and waits for the answers. */
+  #handOver(apps: ReadonlyMap<string, RunningApp>): Promise<void> | undefined {
+    const host = this.#host;
+    const passing = [...apps.values()].filter(({ name }) => {
+      const exchange = host.rumors(name)?.exchange;
+      return exchange !== undefined && (exchange.isDiscreet || host.peek(name, HOLDING_PEEK) === true);
+    });
+    if (passing.length === 0) return undefined;
+    const handOver = async ({ name, changed$ }: RunningApp): Promise<void> => {
+      const isAnswered = (): boolean => (host.peek(name, STEMS_PEEK) as StemsView | undefined)?.awaitsProxy() !== true;
+      await new Promise<void>((done) => host.deliver(name, STEMS_WIRE, HAND_OVER, null, done));
+      if (!isAnswered()) await firstValueFrom(changed$.pipe(filter(isAnswered)), { defaultValue: undefined });
+    };
+    return this.whileShrinking((done) => void Promise.all(passing.map(handOver)).then(done));
+  }
+
   /** Flushes all apps. Each reports its unacknowledged rumors and its unsent facts as `undelivered`. */
   async drain(apps: ReadonlyMap<string, RunningApp>): Promise<void> {
     const report = (name: string, peer: PeerId, count: number, what: string): void => {
       const reason = `${what} within limits.closeTimeoutMs`;
       apps.get(name)?.report({ type: 'event', event: { name: 'undelivered', peer, count, reason } });
     };
+    const handing = this.#handOver(apps);
+    if (handing !== undefined) await handing;
     for (const [name, left] of await this.flushAll([...apps.keys()]))
       for (const [peer, count] of left) report(name, peer, count, 'not acknowledged');
     const behind = (name: string): readonly Subscriber[] => this.#host.agent(name)?.subscriptions.behind ?? [];

@@ -23,9 +23,10 @@ export async function enterNetwork(store: Store, network: string, key: Uint8Arra
   const named = JSON.stringify([network, Buffer.from(key).toString('hex')]);
   const fingerprint = primitives().sha256Hex(Buffer.from(`hearsay/1 last network\0${named}`, 'utf8'));
   const last = await readRecord(store);
-  if (last?.fingerprint === fingerprint) return;
-  const record: NetworkRecord = { fingerprint, since: last === undefined ? 0 : store.direct.journal.end };
-  store.writeMeta(KEY, new TextEncoder().encode(JSON.stringify(record)));
+  const isSame = last?.fingerprint === fingerprint;
+  const record = isSame ? last : { fingerprint, since: last === undefined ? 0 : store.direct.journal.end };
+  store.enteredNetwork = { fingerprint, isFirst: record.since === 0 };
+  if (!isSame) store.writeMeta(KEY, new TextEncoder().encode(JSON.stringify(record)));
 }
 
 /** The rumors before this position of the journal may stem from another network. */

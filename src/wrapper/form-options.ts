@@ -3,18 +3,7 @@ import { expect, HearsayError } from '../base/errors.ts';
 import { refuseRemovedOptions } from '../base/removed-options.ts';
 import type { FormName, SharingOptions } from './option-types.ts';
 
-const SHARING = [
-  'hops',
-  'hear',
-  'tell',
-  'pass',
-  'passWaitMs',
-  'durable',
-  'maxHops',
-  'pinConfig',
-  'pinAudience',
-  'passWithOneHop',
-];
+const SHARING = ['hops', 'hear', 'tell', 'pass', 'passWaitMs', 'durable', 'maxHops', 'pinConfig', 'pinAudience'];
 const INTERCEPTORS = ['outgoing', 'incoming', 'accept'];
 const FORMS: Readonly<Record<FormName, readonly string[]>> = {
   events: ['events', ...INTERCEPTORS],

@@ -5,9 +5,7 @@ import * as z from 'zod';
 import { withGossip, type Agent, type PeerId, type SharingOptions } from '../../src/index.ts';
 import { block, MAX_BLOCKED } from '../../src/pals/block-list.ts';
 import { trustOf } from '../../src/pals/trust-of.ts';
-import { ManualClock } from '../support/clock.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
-import { inTime } from '../support/in-time.ts';
 import { marks, person, type Person } from './person.ts';
 
 /** Ann, and two friends of hers. */
@@ -248,16 +246,8 @@ describe('options from Urbit', () => {
     expect(await next(app.config$)).toEqual({ hops: 2, hear: 'mutuals', tell: 'mutuals', pass: false });
   });
 
-  test('with `passWithOneHop`, a message arrives, and the app is warned', async () => {
-    const [network, clock, options] = [new TestNetwork(), new ManualClock(), { pass: true, passWithOneHop: true }];
-    const [ann, bob] = [
-      await person(network, options, undefined, clock),
-      await person(network, options, undefined, clock),
-    ];
-    await befriend(ann.node, bob.node);
-    await next(ann.app.events$, ({ name }) => name === 'pass-hides-nothing');
-    expect(await next(ann.app.config$)).toMatchObject({ hops: 1, pass: true });
-    await inTime(clock, Promise.all([next(bob.app.received$), ann.app.publish('line', 'hi')]));
-    await expect(ann.app.configure({ hops: 0 })).rejects.toMatchObject({ field: 'hops' });
+  test('`passWithOneHop` is refused, with its remedy', async () => {
+    const options = { hops: 2, pass: true, passWithOneHop: true };
+    await expect(person(new TestNetwork(), options)).rejects.toThrow(/passWithOneHop.*Give `hops: 2` or more/);
   });
 });

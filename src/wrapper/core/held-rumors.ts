@@ -19,6 +19,8 @@ export interface HeldRumor<Body> {
   from: PeerId;
   /** The proxy to which the rumor was passed. */
   successor: PeerId | undefined;
+  /** The successor has been poked on a link, and has not answered. */
+  isUnanswered: boolean;
   /**
    * The peers that handed the rumor to this node as a proxy, or to which this node handed it. None of them is chosen as
    * its proxy again, so the rumor cannot circle for ever.
@@ -99,12 +101,6 @@ export class HeldRumors<Rumor extends HeldRumor<unknown>> {
     }
     const { maxHeld, maxHeldBytes } = this.#limits;
     return this.fits(bytes) && count <= Math.ceil(maxHeld * SHARE) && held <= maxHeldBytes * SHARE;
-  }
-
-  /** The next rumor to evict: the oldest that came from a peer, or else the oldest. */
-  surplus(our: PeerId): Rumor | undefined {
-    for (const rumor of this.#rumors.values()) if (rumor.from !== our) return rumor;
-    return this.#rumors.values().next().value;
   }
 
   add(rumor: Rumor): void {

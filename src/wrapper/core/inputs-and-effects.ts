@@ -31,7 +31,10 @@ export type Timer =
   | { readonly of: 'hear'; readonly peer: PeerId }
   | { readonly of: 'pals'; readonly list: PalsList }
   | { readonly of: 'overlay' }
-  /** Ends the embargo of a rumor held for proxy passing: this node publishes it, unless another node has done so. */
+  /**
+   * Ends the embargo of a rumor held for proxy passing: this node publishes it, unless another node has done so. If no
+   * proxy has the rumor, the node looks for one again.
+   */
   | { readonly of: 'embargo'; readonly id: RumorId }
   /** Sends a held rumor to a proxy, or publishes it. */
   | { readonly of: 'leave'; readonly id: RumorId };
@@ -117,6 +120,8 @@ export type Input<Body> =
   | { readonly type: 'HeldEnded'; readonly id: RumorId }
   /** `known` are the held rumors that the seen-set has. */
   | { readonly type: 'OutboxSurveyed'; readonly survey: OutboxSurvey; readonly known: readonly RumorId[] }
+  /** The node closes, so the held rumors leave without their random delay. */
+  | { readonly type: 'Closing' }
   /** The proxy accepted or refused the rumor. */
   | { readonly type: 'PassAnswered'; readonly id: RumorId; readonly peer: PeerId; readonly refused: boolean }
   /** The agent has received a quarantined rumor, so the saved copy can be deleted. */

@@ -12,6 +12,8 @@ import type { HeldRumor } from './held-rumors.ts';
 
 /** How long a peer that refused to be a proxy is not asked again, in ms (our choice). */
 export const MISS_MS: number = 30 * 60_000;
+/** An author who has no other proxy asks such a peer again after this time, in ms (our choice). */
+export const LAST_RESORT_MS = 10_000;
 /**
  * A proxy is not used for 24 hours once it has failed three times in a row (our choice). It fails if this node passes
  * it a rumor, and does not see that rumor published in time.
@@ -59,15 +61,26 @@ export class ProxySelector<Body> {
     this.#random = context.random;
   }
 
-  /** Whether a rumor goes through a proxy: Urbit's coin toss, also for own rumors. Under `stem` it always does. */
+  /** Whether a rumor goes through a proxy: Urbit's coin toss, also for own rumors. Otherwise it always does. */
   toss(): boolean {
     const { config, random } = this.#context;
-    return config.pass === 'stem' || random.below(2) === 1;
+    return config.pass !== true || random.below(2) === 1;
   }
 
   /** Whether any peer could be the proxy for a rumor that this node writes. */
   get hasAny(): boolean {
-    return this.online.length > 0;
+    return this.#subscribed.length > 0;
+  }
+
+  /**
+   * A proxy for an own rumor that {@link next} has none for. The node would rather ask a peer whom it avoids than
+   * publish the rumor, or hold it for hours.
+   */
+  lastResort(): PeerId | undefined {
+    const { online } = this;
+    const isRested = (peer: PeerId): boolean =>
+      isOver((this.#misses.get(peer) ?? 0) - MISS_MS + LAST_RESORT_MS, this.#context.nowMs, LAST_RESORT_MS);
+    return this.#palsFirst(online.length > 0 ? online : this.#subscribed.filter(isRested));
   }
 
   /** Chooses the next proxy; `undefined` means that the rumor is published. Each call may draw from the RNG. */
@@ -79,7 +92,7 @@ export class ProxySelector<Body> {
     remember(this.#misses, peer, this.#context.nowMs + MISS_MS);
   }
 
-  /** Forgets that a peer refused to be a proxy, because it has since accepted a rumor or sent one. */
+  /** Forgets that a peer refused to be a proxy, because it has since subscribed, accepted a rumor or sent one. */
   responded(peer: PeerId): void {
     this.#misses.delete(peer);
   }
@@ -131,14 +144,20 @@ export class ProxySelector<Body> {
   }
 
   /**
-   * The possible proxies: current subscribers that `tell` allows, so they run the agent and are online. With an offline
-   * proxy this node would be alone with the rumor, and would have to publish it itself after a timeout. Another device
+   * The possible proxies: current subscribers that `tell` allows, so they run the agent and are online. Another device
    * of the user would hide nothing.
    */
+  get #subscribed(): readonly PeerId[] {
+    const { peers: circle, subscribers } = this.#context;
+    return circle
+      .everybody()
+      .filter((peer) => subscribers.has(peer) && this.#context.mayTell(peer) && !circle.isOwn(peer));
+  }
+
+  /** The possible proxies that have not lately refused or failed. */
   get online(): readonly PeerId[] {
-    const { peers: circle, subscribers, nowMs } = this.#context;
-    return circle.everybody().filter((peer) => {
-      if (!this.#context.mayTell(peer) || !subscribers.has(peer) || circle.isOwn(peer)) return false;
+    const { nowMs } = this.#context;
+    return this.#subscribed.filter((peer) => {
       const failures = this.#failures.get(peer);
       const blocked =
         failures !== undefined && failures.count >= MAX_FAILURES && !isOver(failures.untilMs, nowMs, BLOCKED_MS);

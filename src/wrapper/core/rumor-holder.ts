@@ -2,14 +2,20 @@
  * The base of both kinds of proxy passing: a node holds a rumor until it knows that the rumor was published, and
  * meanwhile behaves as if it had never seen it. Sans-I/O.
  */
+import type { AgentEvent } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
+import { strandedEvent } from '../../base/stranded-event.ts';
 import type { GossipContext } from './gossip-context.ts';
 import { HeldRumors, type HeldLimits, type HeldRoute, type HeldRumor, type Walk } from './held-rumors.ts';
 import { ProxySelector } from './proxy-selector.ts';
 
 /** A rumor that was held for proxy passing before a restart, as read from disk. */
-export type RestoredRumor<Body> = Omit<HeldRumor<Body>, 'from' | 'tried' | 'isToPass'> & { readonly walk?: Walk };
+export type RestoredRumor<Body> = Omit<HeldRumor<Body>, 'from' | 'tried' | 'isToPass' | 'isUnanswered'> & {
+  readonly walk?: Walk;
+  /** It was held in another network, or may have been. */
+  readonly isForeign?: boolean;
+};
 
 /** A rumor to pass. `from` is this node's id for its own rumors. */
 export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops' | 'from' | 'delivered'> & {
@@ -17,13 +23,20 @@ export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops
   readonly preferred?: PeerId | undefined;
 };
 
+/** The app is warned when less than this share of the room is left (our choice). */
+const SPARE_SHARE = 0.2;
+
 export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumor<Body>> {
   readonly proxies: ProxySelector<Body>;
   protected readonly context: GossipContext<Body>;
   protected readonly limits: HeldLimits;
   protected readonly held: HeldRumors<Rumor>;
+  #foreign: readonly RumorId[];
+  /** The names of the warnings so far. */
+  readonly #said = new Set<string>();
 
-  constructor(context: GossipContext<Body>, limits: HeldLimits) {
+  constructor(context: GossipContext<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
+    this.#foreign = restored.flatMap(({ id, isForeign }) => (isForeign === true ? id : []));
     this.context = context;
     this.limits = limits;
     this.held = new HeldRumors(limits);
@@ -34,6 +47,12 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
   abstract get hasUnsent(): boolean;
 
   abstract started(): void;
+
+  /**
+   * The possible proxies may have changed.
+   * @param subscriber the peer whose new subscription is the change
+   */
+  abstract peersChanged(subscriber?: PeerId): void;
 
   /**
    * Holds a rumor. One that is already held came back in a loop.
@@ -61,6 +80,29 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
 
   get isHoldingAny(): boolean {
     return !this.held.isEmpty;
+  }
+
+  get unhandedCount(): number {
+    return this.held.all().filter((rumor) => this.isOwn(rumor) && (rumor.successor === undefined || rumor.isUnanswered))
+      .length;
+  }
+
+  get awaitsProxy(): boolean {
+    return this.held.all().some(({ isUnanswered }) => isUnanswered);
+  }
+
+  /** Whether so many further own rumors, of so many bytes together, can be held. Those of others make room. */
+  hasRoomFor(count: number, bytes: number): boolean {
+    const own = this.held.all().filter((rumor) => this.isOwn(rumor));
+    const { maxHeld, maxHeldBytes } = this.limits;
+    return own.length + count <= maxHeld && own.reduce((sum, rumor) => sum + rumor.bytes, bytes) <= maxHeldBytes;
+  }
+
+  /** Gives up the rumors of another network, whose readers are not those of this one. */
+  dropForeign(): void {
+    for (const id of this.#foreign) this.drop(id);
+    if (this.#foreign.length > 0) this.context.notice(strandedEvent('other-network', this.#foreign.length));
+    this.#foreign = [];
   }
 
   routeOf(id: RumorId): HeldRoute | undefined {
@@ -99,6 +141,36 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
     this.held.delete(id);
     this.context.emit({ type: 'ForgetHeld', id });
     this.context.emit({ type: 'CancelTimer', timer: { of: 'embargo', id } });
+  }
+
+  protected isOwn({ from }: Pick<HeldRumor<Body>, 'from'>): boolean {
+    return from === this.context.our;
+  }
+
+  /** An own rumor is never published for want of room: the caller asks {@link hasRoomFor} first. */
+  protected makeRoom(bytes: number): void {
+    while (!this.held.fits(bytes)) {
+      const next = this.held.all().find((rumor) => !this.isOwn(rumor));
+      if (next === undefined) return;
+      this.release(next);
+    }
+  }
+
+  protected sayNoProxy(): void {
+    const reason = 'no friend can be a proxy, so a message waits on this device until one can';
+    this.#sayOnce({ name: 'no-proxy', reason });
+  }
+
+  protected warnIfNearlyFull(): void {
+    const { maxHeld, maxHeldBytes } = this.limits;
+    const reason = 'the messages that wait for proxies take most of limits.maxHeld or limits.maxHeldBytes';
+    if (!this.hasRoomFor(maxHeld * SPARE_SHARE, maxHeldBytes * SPARE_SHARE))
+      this.#sayOnce({ name: 'many-held', reason });
+  }
+
+  #sayOnce(event: AgentEvent): void {
+    if (!this.#said.has(event.name)) this.context.notice(event);
+    this.#said.add(event.name);
   }
 
   protected release(rumor: HeldRumor<Body>): void {

@@ -5,16 +5,14 @@ import { bytesBeforeLast } from '../../base/util/bytes-before-last.ts';
 import { hostOf } from '../../base/wrapper-host.ts';
 import type { GossipCore } from '../core/gossip-core.ts';
 import type { Body } from '../rumor/decode-body.ts';
-import { expectRoomToWait } from '../stem-ports.ts';
+import { refusalToPass, type NewMessage } from '../stem-ports.ts';
 
-export interface NewMessage {
-  readonly bytes: number;
-  readonly hops?: number | undefined;
-}
+export type { NewMessage };
 
-/** @throws HearsayError `HEARSAY_OVERLOADED` */
+/** @throws HearsayError `HEARSAY_OVERLOADED`, or another code for a message that `pass` cannot hide */
 export function expectRoomToPublish(core: GossipCore<Body>, messages: readonly NewMessage[], bowl: Bowl): void {
-  expectRoomToWait(core, messages);
+  const refusal = refusalToPass(core, messages);
+  if (refusal !== undefined) throw refusal;
   if (core.config.hops === 0 || messages.every(({ hops }) => hops === 0)) return;
   hostOf(bowl).expectRoom(
     'disk-and-relay',

@@ -67,7 +67,7 @@ export function hostEffect(effect: GossipEffect<Body>, bowl: Bowl): Effect {
         passedRumor(bytesOf(effect.body), effect.hops),
       );
     case 'SaveHeld':
-      return save(HELD_KEYS.of(effect.id), heldValue(effect));
+      return save(HELD_KEYS.of(effect.id), heldValue(effect, bowl));
     case 'ForgetHeld':
       return forget(HELD_KEYS.of(effect.id));
     case 'SaveQuarantined':

@@ -4,6 +4,7 @@
  */
 import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';
+import { hostOf, type WrapperHost } from '../../base/wrapper-host.ts';
 import type { Walk } from '../core/held-rumors.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
 import type { RestoredRumor } from '../core/rumor-holder.ts';
@@ -11,33 +12,43 @@ import { bytesOf, readBody, type Body, type Codecs } from '../rumor/decode-body.
 import { KNOWN_KINDS, parsePassed, passedRumor } from '../../marks/rumor-format.ts';
 import { HELD_KEYS } from './reserved-names.ts';
 
-export function heldValue({
-  hops,
-  successor,
-  deadlineMs,
-  delivered,
-  body,
-  walk,
-}: Extract<GossipEffect<Body>, { type: 'SaveHeld' }>): unknown {
-  const value = { rumor: passedRumor(bytesOf(body), hops), successor: successor ?? null, deadlineMs, delivered };
+export function heldValue(
+  { hops, successor, deadlineMs, delivered, body, walk }: Extract<GossipEffect<Body>, { type: 'SaveHeld' }>,
+  bowl: Bowl,
+): unknown {
+  const network = hostOf(bowl).enteredNetwork?.fingerprint ?? null;
+  const rumor = passedRumor(bytesOf(body), hops);
+  const value = { rumor, successor: successor ?? null, deadlineMs, delivered, network };
   return walk === undefined ? value : { ...value, walk: { ...walk, mailedMs: walk.mailedMs ?? null } };
 }
 
 /** The held rumors, and the keys of entries that are damaged or invalid for this code. */
 export function readHeld(
   codecs: Codecs,
-  { saved, limits, agent }: Pick<Bowl, 'saved' | 'limits' | 'agent'>,
+  bowl: Pick<Bowl, 'saved' | 'limits' | 'agent'>,
 ): { readonly entries: readonly RestoredRumor<Body>[]; readonly unreadable: readonly string[] } {
+  const { saved, limits, agent } = bowl;
   const entries: RestoredRumor<Body>[] = [];
   const unreadable: string[] = [];
   for (const key of saved.keys()) {
     const id = HELD_KEYS.subjectOf(key);
     if (id === undefined) continue;
-    const entry = readEntry(codecs, saved.get(key), limits.maxPayloadBytes, agent);
+    const value = saved.get(key);
+    const entry = readEntry(codecs, value, limits.maxPayloadBytes, agent);
     if (entry === undefined) unreadable.push(key);
-    else entries.push({ id, ...entry });
+    else entries.push({ id, ...entry, isForeign: isForeign(value, entry.body, hostOf(bowl)) });
   }
   return { entries, unreadable };
+}
+
+/**
+ * Up to 0.12, an entry names no network. Items and the calls of an object belong to the app's state, which it
+ * offers in any network, and would then offer without a proxy.
+ */
+function isForeign(value: unknown, { shown }: Body, { enteredNetwork, traits }: WrapperHost): boolean {
+  if (enteredNetwork === undefined || shown.carried !== undefined || traits.wrapped !== undefined) return false;
+  const { network } = value as { readonly network?: unknown };
+  return network === undefined ? !enteredNetwork.isFirst : network !== enteredNetwork.fingerprint;
 }
 
 function readEntry(

@@ -152,11 +152,11 @@ describe('nothing is published', () => {
   });
 });
 
-test('under `pass`, an item for friends alone goes to no proxy, and says so', async () => {
+test('under `pass`, an item with one hop is refused', async () => {
   const { town, mum, ann, bob, cat } = await new Circles().household({ marks: addressed, pass: 'stem' });
-  for (const id of 'ab') await offer(ann, id, { hops: 1 });
+  await expect(offer(ann, 'a', { hops: 1 })).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA', field: 'hops' });
   await town.pass(30_000);
-  expect([shownBy(mum, bob, cat), eventsOf(ann, 'pass-hides-nothing').length]).toEqual([['a,b', 'a,b', ''], 1]);
+  expect([ann.shown, shownBy(mum, bob, cat)]).toEqual([[], ['', '', '']]);
 });
 
 test('`audience` needs a key, and takes the type of its schema', () => {

@@ -473,7 +473,7 @@ describe('the user can tell', () => {
     expect(reasons).toEqual(['no-outbox', 0, 'at-keeper', 1]);
   });
 
-  test('once that `pass` has hidden nothing, and the lines still go to the outbox', async () => {
+  test('once that `pass` has no proxy, and the lines stay out of the outbox', async () => {
     const town = await new Town().startRelay();
     const [ann, bob] = await town.line(['ann', 'bob']);
     await town.visit(ann, async () => {
@@ -482,6 +482,6 @@ describe('the user can tell', () => {
       await town.pass(120_000);
     });
     await town.visit(bob);
-    expect([bob.got.length, named(ann, 'pass-hides-nothing').length]).toEqual([20, 1]);
+    expect([bob.got.length, named(ann, 'no-proxy').length]).toEqual([0, 1]);
   });
 });

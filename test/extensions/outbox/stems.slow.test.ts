@@ -83,6 +83,17 @@ describe('a message with `passWaitMs`', () => {
     expect([counts, bob.got, cat.got]).toEqual([[0, 0, 1], ['rumor'], ['rumor']]);
   });
 
+  test('is not published by its author while no friend can be its proxy', async () => {
+    const { town, ann, bob, cat, visits } = await circle();
+    await town.visit(ann, async () => {
+      for (const friend of [bob, cat]) await ann.node.pals.part(friend.id);
+      await town.say(ann, 'rumor');
+    });
+    await town.skipDays(7);
+    await visits(ann);
+    expect([warnings(ann), named(ann, 'no-proxy').length > 0]).toEqual([0, true]);
+  });
+
   test('is retried by a node that stays online', async () => {
     const { town, ann } = await circle();
     ann.sharing = { ...STEM, passWaitMs: 72_000 };
@@ -222,8 +233,11 @@ describe('an item with `passWaitMs`', () => {
       audience: (post: Post) => post.for,
     },
   });
-  const run = ({ node }: Visitor, texts: string[]) =>
-    node.run('board', withGossip({}, { marks, ...STEM, accept: ({ data }) => texts.push(data.text) > 0 }));
+  const run = ({ node, sharing }: Visitor, texts: string[]) =>
+    node.run(
+      'board',
+      withGossip({}, { marks, ...STEM, hops: sharing?.hops ?? 2, accept: ({ data }) => texts.push(data.text) > 0 }),
+    );
 
   /** @returns the texts that have reached the visitor's node, also as stems */
   async function visit(town: Town, one: Visitor, work?: (app: Awaited<ReturnType<typeof run>>) => unknown) {
@@ -242,12 +256,12 @@ describe('an item with `passWaitMs`', () => {
     });
     await visit(town, bob, async (app) => {
       await app.publish('post', { id: 1, text: 'edited', for: {} });
-      await app.publish('post', { id: 2, text: 'narrowed', for: { hops: 1 } });
+      await app.publish('post', { id: 2, text: 'narrowed', for: { hops: 2 } });
       await app.withdraw('post', 3);
     });
     // Without `pass`, Ann publishes each stem as she reads it.
     expect(await visit(town, ann, (app) => app.configure({ pass: false }))).toEqual(['edited', 'narrowed']);
-    expect(await visit(town, cat)).toEqual(['edited']);
+    expect(await visit(town, cat)).toEqual(['edited', 'narrowed']);
   });
 
   test('takes the same walk for an edit, and so reaches the same readers', async () => {
@@ -268,7 +282,8 @@ describe('an item with `passWaitMs`', () => {
 
   test('reaches its readers with an edit that another friend publishes, unless that edit has fewer hops', async () => {
     const town = await new Town().startRelay();
-    const [eve, ann, bob, cat] = await town.line(['eve', 'ann', 'bob', 'cat']);
+    const [eve, ann, bob, cat, dan] = await town.line(['eve', 'ann', 'bob', 'cat', 'dan']);
+    for (const one of [eve, ann, bob, cat, dan]) one.sharing = { hops: 3 };
     const post = (text: string, hops?: number) =>
       visit(town, ann, (app) => app.publish('post', { id: 1, text, for: {} }, hops));
     /** Ann tries both of her friends within three days, and only this one comes. */
@@ -278,15 +293,15 @@ describe('an item with `passWaitMs`', () => {
         await town.skipDays(1);
         await visit(town, ann);
       }
-      await visit(town, bob);
-      return visit(town, cat);
+      for (const one of [bob, cat]) await visit(town, one);
+      return visit(town, dan);
     };
     await visit(town, bob, (app) => app.configure({ pass: false }));
     await post('first');
     expect(await through(bob)).toEqual(['first']);
     await post('edited');
     expect(await through(eve)).toEqual(['edited']);
-    await post('narrowed', 1);
+    await post('narrowed', 2);
     expect(await through(eve)).toEqual([]);
   });
 

@@ -22,6 +22,7 @@ function rumorFrom(from: PeerId): HeldRumor<string> {
     tried: new Set(),
     delivered: false,
     isToPass: true,
+    isUnanswered: false,
   };
 }
 

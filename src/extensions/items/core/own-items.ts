@@ -140,7 +140,7 @@ export class OwnItems {
   /** A user's own choice of `hops` would tell every reader who has written, and so is not declared. */
   #hopsToDeclare({ labels }: Secret, limit: number): number | undefined {
     const { config, givenHops } = this.#context.gossip;
-    const isUsual = config.pass === 'stem' || (config.pass && config.hops === givenHops);
+    const isUsual = config.pass === 'stem' ? config.hops >= givenHops : config.pass && config.hops === givenHops;
     return isUsual && labels.length === 0 ? Math.min(limit, givenHops) : undefined;
   }
 

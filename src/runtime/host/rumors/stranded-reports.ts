@@ -1,6 +1,7 @@
 /** Runs the audit of an agent's own rumors, and turns its counts into `stranded` and `undelivered`. I/O adapter. */
 import type { Fate, Stranded } from '../../exchange/own-fates.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import { STEMS_PEEK, type StemsView } from '../../../base/stems.ts';
 import { strandedEvent, type StrandedCode } from '../../../base/stranded-event.ts';
 import type { AgentRumorsPort, ExchangeIoAdapter } from './exchange-io-adapter.ts';
 
@@ -38,13 +39,15 @@ export class StrandedReports {
     return counts.length > 0;
   }
 
-  /** Reports the rumors that no friend and no relay has at the app's close. */
+  /** Reports the rumors that no friend, no proxy and no relay has at the app's close. */
   closing(): void {
     const { exchange, outbox, catchesUpAll } = this.#io;
-    const count = catchesUpAll ? 0 : exchange.fates.unconfirmedCount + (outbox?.unconfirmed ?? 0);
+    const { keepsRumors, friends, runner } = this.#port;
+    const held = (runner.peek(STEMS_PEEK) as StemsView | undefined)?.unhandedCount() ?? 0;
+    const count = catchesUpAll ? 0 : exchange.fates.unconfirmedCount + (outbox?.unconfirmed ?? 0) + held;
     if (count === 0) return;
-    const { keepsRumors, friends } = this.#port;
-    const isHasty = exchange.fates.isRunUnsent && keepsRumors && !friends.isAlone() && !friends.hasBackedOff();
+    const isUnsent = exchange.fates.isRunUnsent || held > 0;
+    const isHasty = isUnsent && keepsRumors && !friends.isAlone() && !friends.hasBackedOff();
     const isUntaken = outbox?.isAboutToTake === true && count > outbox.unconfirmed;
     this.#port.report({
       type: 'event',

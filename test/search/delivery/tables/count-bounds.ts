@@ -93,7 +93,7 @@ export const COUNT_BOUNDS = {
     values: [12_288],
     load: [MEETING, { do: 'say', by: 'Cat', count: 6, bytes: 7_000, offline: true }, { do: 'visit', by: 'Bob' }],
     gauge: [
-      'wrapper/core/mailbox-passing.ts',
+      'wrapper/core/rumor-holder.ts',
       'own.reduce((sum, rumor) => sum + rumor.bytes, bytes) <= maxHeldBytes',
       '!value && Number.isInteger(bytes)',
     ],

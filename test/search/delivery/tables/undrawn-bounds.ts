@@ -155,7 +155,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'handler-object MAX_HANDED_BACK',
     'item-context WARNING_SHARE',
     'loss-ledger MAX_RESERVE',
-    'mailbox-passing SPARE_SHARE',
+    'rumor-holder SPARE_SHARE',
     'object-agent NEARLY_FULL_SHARE',
     'overridden-writes MAX_COMPARISONS',
     'pipeline MAX_WAITING',
