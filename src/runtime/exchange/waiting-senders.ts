@@ -1,8 +1,7 @@
 /**
  * Remembers who has brought the rumors that wait for the app, so that a later block covers them. A rumor names its
  * sender by a column, which is freed when its peer goes, and which the journal knows only from a saved cursor. So a
- * former pal or a blocked peer stays known while its rumors wait, and a sender without a backlog gets an entry of its
- * own. Other strangers are forgotten. Sans-I/O.
+ * peer stays known while its rumors wait, and a sender without a backlog gets an entry of its own. Sans-I/O.
  */
 import type { Peer } from './peer.ts';
 import type { RumorLog } from './rumor-log.ts';
@@ -28,13 +27,19 @@ export class WaitingSenders {
     this.#peers = peers;
   }
 
-  isKept(peer: Peer): boolean {
-    return this.#kept.has(peer);
+  /** A peer that is known only for its waiting rumors. It makes room before a pal loses its backlog. */
+  get spare(): Peer | undefined {
+    return [...this.#kept.keys()].find(isUnused);
   }
 
-  keep(peer: Peer): void {
-    this.#kept.set(peer, this.#log.rumors.last);
-    this.saveAgain();
+  /** Forgets an unused peer, at once or when the app has passed its rumors. */
+  release(peer: Peer, handed: number): void {
+    const { source, numbers } = this.#log.rumors;
+    let last = 0;
+    for (let slot = source.indexOf(peer.column + 1); slot >= 0; slot = source.indexOf(peer.column + 1, slot + 1))
+      last = Math.max(last, numbers[slot] ?? 0);
+    if (last > handed) this.#kept.set(peer, last);
+    else this.forget(peer);
   }
 
   forget(peer: Peer): void {
@@ -62,8 +67,7 @@ export class WaitingSenders {
     const first = rumors.from(Math.max(handed, this.#savedTo) + 1);
     for (let number = first; number <= rumors.last; number = rumors.from(number + 1)) {
       const peer = this.#peers.senderOf(rumors.source[rumors.slotOf(number)] ?? 0);
-      if (peer !== undefined && !peer.hasBacklog && (peer.isPal || this.isKept(peer)))
-        (senders ??= new Map()).set(peer, number);
+      if (peer !== undefined && !peer.hasBacklog) (senders ??= new Map()).set(peer, number);
     }
     this.#savedTo = rumors.last;
     for (const [peer, last] of senders ?? []) {

@@ -1,5 +1,5 @@
 /** Applies a block to a message that arrived before it, and still waits for the app. */
-import type { Bowl, Effect } from '../../base/agent.ts';
+import type { Bowl, Effect, Trust } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { COUNTED } from '../effects/reports.ts';
 
@@ -18,6 +18,10 @@ export function dropIfBlocked(
   // A group knows no blocks.
   if (group !== undefined) return undefined;
   if (by !== undefined && trust?.isBlocked(by) === true) return [];
-  if (src === undefined || trust?.isBlocked(src) !== true) return undefined;
+  return src !== undefined && trust?.isBlocked(src) === true ? dropBrought(by, trust) : undefined;
+}
+
+/** As {@link dropIfBlocked}, for a message that a blocked peer has brought, or may have. */
+export function dropBrought(by: PeerId | undefined, trust: Trust): readonly Effect[] | undefined {
   return by !== undefined && trust.listed?.('targets')?.includes(by) === true ? undefined : [COUNTED.blocked];
 }

@@ -30,6 +30,7 @@ const LEAVE_TIMERS = new PrefixedNames('/~/gossip/leave/', isRumorId);
 const OVERLAY_TIMER = '/~/gossip/retry/overlay';
 
 export const CONFIG_KEY: string = CONFIG_PATH;
+export const BLOCK_HORIZON_KEY = '/~/gossip/blocks';
 export const TURNED_DOWN_KEY = '/~/gossip/turned-down';
 /** On these wires, a subscriber from a pause (`hops: 0`) leaves the wrapped agent, and subscribes to it again. */
 export const LEAVE_AGAIN_WIRE: Wire = '/~/gossip/again/leave';

@@ -25,8 +25,18 @@ test.each([false, true])('a former pal stays the sender until the app has passed
   expect([ann.heard, ann.exchange.known('bob')]).toEqual([['one', 'two'], undefined]);
 });
 
-test('the disk names no stranger', () => {
+test('a stranger who has left stays the sender until the app has passed him', () => {
+  const { ann, deliver, sender } = waiting(false);
+  expect(sender()).toBe('bob');
+  ann.restart();
+  expect(sender()).toBe('bob');
+  deliver.mockRestore();
+  settle(ann);
+  expect([ann.heard, ann.exchange.known('bob')]).toEqual([['one', 'two'], undefined]);
+});
+
+test('beyond the most peers, such a stranger is forgotten before an absent pal', () => {
   const { ann, sender } = waiting(false);
-  expect(sender()).toBeUndefined();
-  expect(ann.disk.some(({ part }) => new TextDecoder().decode(part).includes('bob'))).toBe(false);
+  const pals = Array.from({ length: 1_200 }, (_, at) => ann.exchange.peer(`pal ${at}`, true).id);
+  expect([sender(), pals.filter((id) => ann.exchange.known(id) === undefined)]).toEqual([undefined, []]);
 });

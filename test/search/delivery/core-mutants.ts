@@ -156,10 +156,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'stranger-escapes-block': {
     fault: "A blocked stranger's waiting lines lose their sender, and so escape the block.",
     rows: ['open', 'block'],
-    changes: [
-      ['runtime/exchange/exchange.ts', 'this.#port.isBlocked?.(peer.id) === true', 'false'],
-      ['runtime/exchange/exchange.ts', 'this.#port.isBlocked?.(id) === true', 'false'],
-    ],
+    changes: [['runtime/exchange/waiting-senders.ts', 'last > handed', 'false']],
   },
   'trust-overtakes-lines': {
     fault: 'A new label, an unblock or a new friend admits somebody to the lines from before it.',

@@ -167,7 +167,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'part-forgets-sender': {
     fault: "A dropped friend's waiting lines escape a later block.",
     rows: ['block', 'part', 'handler=slow'],
-    changes: [[EXCHANGE, '!isPal && !this.isHanded(this.last)', 'false']],
+    changes: [[EXCHANGE, 'this.#senders.release(peer, this.#handedOnDisk)', 'this.#senders.forget(peer)']],
   },
   'edited-line-readdressed': {
     fault: 'A line whose data `outgoing` has changed gets the readers of that later moment.',
@@ -229,7 +229,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'blocked-follower-forgotten': {
     fault: "A blocked follower's waiting lines reach a slow agent after a crash.",
     rows: ['block', 'handler=slow', 'unsigned'],
-    changes: [['runtime/host/rumors/backlog-review.ts', 'exchange.keepIfBlocked(id)', NOTHING]],
+    changes: [[EXCHANGE, 'this.#senders.save(this.#handed)', NOTHING]],
   },
   'failed-write-forgets-sender': {
     fault: "A blocked stranger's waiting lines reach the app if the write of their dropping fails.",

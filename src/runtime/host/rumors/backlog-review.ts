@@ -26,7 +26,6 @@ export class BacklogReview {
     // A friend's new device inherits from the removed one, so backlogs begin before any ends.
     for (const [id, standing] of standings) if (standing === 'owed') this.#begin(id, after);
     for (const [id, standing] of standings) if (standing !== 'owed') this.#end(id, standing);
-    for (const id of ids) exchange.keepIfBlocked(id);
   }
 
   #begin(id: PeerId, after: number): void {

@@ -173,6 +173,10 @@ export class Subscriptions {
     return [...this.#byPath.values()].flatMap((set) => [...set].filter(({ unsent }) => unsent > 0));
   }
 
+  get remote(): readonly Subscriber[] {
+    return [...this.#byPath.values()].flatMap((set) => [...set].filter(({ isRemote }) => isRemote));
+  }
+
   /** Whether a peer subscribes to one of these paths, or has asked to. */
   hasRemote(paths: readonly string[]): boolean {
     for (const path of paths) for (const { isRemote } of this.#byPath.get(path) ?? []) if (isRemote) return true;
