@@ -161,12 +161,12 @@ describe('`app.explain()`', () => {
     expect(printed).toEqual([]);
   });
 
-  test('it says that `pass` has hidden nothing, which may happen to a correct program', async () => {
+  test('it says that `pass` has no proxy, which may happen to a correct program', async () => {
     const town = new Programs();
     const { app, say } = await town.run(await town.start('Ann'), { pass: true });
     await say();
     await town.pass(600_000);
-    expect(await app.explain()).toContain('With `passWaitMs`');
+    expect(await app.explain()).toContain('No friend can be a proxy');
     expect(printed).toEqual([]);
   });
 
