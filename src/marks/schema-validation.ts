@@ -2,10 +2,11 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { HearsayError } from '../base/errors.ts';
 import { oneLine } from './name-validation.ts';
+import { parseSynchronously, type ZodSchema } from './zod-promise-guard.ts';
 
 /**
  * A function that returns the value, perhaps changed, or throws if it is invalid. Its return type is the type of the
- * data.
+ * data. A predicate is refused, since receivers would get its answer in place of the data.
  */
 export type Check = (value: unknown) => unknown;
 
@@ -53,13 +54,16 @@ export function validate(schema: Schema, value: unknown): Validated {
   try {
     // Yup's Standard Schema answers with a promise even if all checks are synchronous.
     if (isYup(schema)) return { ok: true, value: schema.validateSync(value) };
+    // When a check throws, zod's Standard Schema tries again asynchronously, and that of zod 3 can stay so for good.
+    if (isZod(schema)) {
+      const { success, data, error } = parseSynchronously(schema, value);
+      return readResult(success ? { value: data } : { issues: error?.issues ?? [] });
+    }
     const answer = isStandard(schema) ? schema['~standard'].validate(value) : schema(value);
     if (!isThenable(answer))
-      return isStandard(schema) ? readResult(answer as StandardSchemaV1.Result<unknown>) : { ok: true, value: answer };
+      return isStandard(schema) ? readResult(answer as StandardSchemaV1.Result<unknown>) : readAnswer(answer, value);
     // The schema's promise is never awaited, and its unhandled rejection would end the process.
     Promise.resolve(answer).catch(() => undefined);
-    // When a check throws, zod retries asynchronously and returns a promise. `safeParse` rethrows the original error.
-    if (isZod(schema)) schema.safeParse(value);
   } catch (error) {
     if (!ASYNC_CHECK.test(messageOf(error))) return { ok: false, reason: reasonOf(messageOf(error)) };
   }
@@ -74,8 +78,8 @@ function isYup(schema: Schema): schema is StandardSchemaV1 & { validateSync(valu
   return 'validateSync' in schema && isStandard(schema) && schema['~standard'].vendor === 'yup';
 }
 
-function isZod(schema: Schema): schema is Schema & { safeParse(value: unknown): unknown } {
-  return typeof (schema as { readonly safeParse?: unknown }).safeParse === 'function';
+function isZod(schema: Schema): schema is StandardSchemaV1 & ZodSchema {
+  return 'safeParse' in schema && isStandard(schema) && schema['~standard'].vendor === 'zod';
 }
 
 function isStandard(schema: object): schema is StandardSchemaV1 {
@@ -91,6 +95,12 @@ function isThenable(value: unknown): value is PromiseLike<unknown> {
   return (
     typeof value === 'object' && value !== null && typeof (value as { readonly then?: unknown }).then === 'function'
   );
+}
+
+/** A boolean in place of `undefined` is a default. */
+function readAnswer(answer: unknown, value: unknown): Validated {
+  if (typeof answer !== 'boolean' || answer === value || value === undefined) return { ok: true, value: answer };
+  return { ok: false, reason: `the schema's function answered ${answer}. It must return the value, or throw` };
 }
 
 function readResult(result: StandardSchemaV1.Result<unknown>): Validated {

@@ -207,3 +207,60 @@ test('a schema like those of Yup, whose standard interface always returns a prom
   ]);
   expect(() => validate(schema, 'It returned a Promise during a synchronous validate')).toThrow('asynchronous checks');
 });
+
+test.each<[Schema, unknown]>([
+  [(value) => typeof value === 'string', 'hello'],
+  [(value) => typeof value === 'string', 5],
+  [(value) => typeof value === 'boolean', false],
+])('a predicate is refused, and its answer never replaces the data: %#', (schema, value) => {
+  expect(validate(schema, value)).toMatchObject({ ok: false, reason: expect.stringContaining('return the value') });
+});
+
+test('a function may return a boolean that it got, or as a default', () => {
+  const flag: Schema = (value) => value ?? false;
+  expect([true, false, undefined].map((value) => validate(flag, value))).toMatchObject(
+    [true, false, false].map((value) => ({ value })),
+  );
+});
+
+test('the text of an error does not disable a schema of zod 3', () => {
+  const schema = z3.string().transform((text): unknown => JSON.parse(text));
+  expect(['1', 'encountered', '2'].map((text) => validate(schema, text).ok)).toEqual([true, false, true]);
+});
+
+describe('an asynchronous check that rejects', () => {
+  let unhandled = 0;
+  /** Counts the promises that get no handler, as Node does before it ends the process. */
+  const check = (): Promise<never> => {
+    const promise = Promise.reject(new Error('no such user'));
+    const then = promise.then.bind(promise);
+    promise.catch(() => undefined);
+    unhandled += 1;
+    promise.then = (fulfilled, rejected) => {
+      if (rejected !== undefined) unhandled -= 1;
+      return then(fulfilled, rejected ?? (() => undefined as never));
+    };
+    return promise;
+  };
+  const later = (): Promise<never> => check();
+
+  test.each<[string, Schema]>([
+    ['a transform of zod 4', z.array(z.object({ to: z.string().transform(later).optional() }))],
+    ['a custom check of zod 4', z.array(z.object({ to: z.lazy(() => z.string().check(z.check(later))).optional() }))],
+    ['a refinement of zod 3', z3.array(z3.object({ to: z3.lazy(() => z3.string().superRefine(later)).optional() }))],
+    ['a transform of zod 3', z3.array(z3.object({ to: z3.string().transform(later).optional() }))],
+  ])('is handled in %s, and the schema goes on working', (_name, schema) => {
+    unhandled = 0;
+    expect(() => validate(schema, [{ to: 'Cat' }])).toThrow(
+      expect.objectContaining({ code: 'HEARSAY_ASYNC_VALIDATOR' }),
+    );
+    expect([unhandled, validate(schema, [{}]).ok]).toEqual([0, true]);
+  });
+
+  test.each([z, z3 as unknown as typeof z])('stays usable for the app itself: %#', async (zod) => {
+    const schema = zod.string().refine((name) => Promise.resolve(name === 'Cat'));
+    expect(() => validate(schema, 'Cat')).toThrow('promise');
+    expect(await schema.safeParseAsync('Cat')).toMatchObject({ success: true });
+    expect(await schema.safeParseAsync('Dan')).toMatchObject({ success: false });
+  });
+});
