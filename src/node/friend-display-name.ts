@@ -1,5 +1,5 @@
 /** The display name of a friend in warnings, and in the command's logs and status. */
-import type { PalsHandle } from '../pals/pals-handle.ts';
+import type { Friend, PalsHandle } from '../pals/pals-handle.ts';
 
 /** The web page stores the name that the user gives a friend as a label on that pal, with this prefix. */
 const NAME_LABEL = /^name: /;
@@ -10,7 +10,20 @@ const NAME_LABEL = /^name: /;
  * its friends.
  */
 export function friendName(pals: Pick<PalsHandle, 'people'>, peer: string): string | undefined {
-  const { name, lists = [] } = pals.people().find(({ devices }) => devices.some((device) => device === peer)) ?? {};
+  return friendNames(pals)(peer);
+}
+
+/** {@link friendName} for many peers, at the cost of one list of the people. */
+export function friendNames(pals: Pick<PalsHandle, 'people'>): (peer: string) => string | undefined {
+  const byDevice = new Map<string, Friend>();
+  for (const friend of pals.people()) for (const device of friend.devices) byDevice.set(device, friend);
+  return (peer) => {
+    const friend = byDevice.get(peer);
+    return friend && nameOf(friend);
+  };
+}
+
+function nameOf({ name, lists }: Friend): string | undefined {
   const called = lists.find((list) => NAME_LABEL.test(list))?.replace(NAME_LABEL, '');
   return called ?? name ?? (lists.filter((list) => list !== CONNECT_LIST).join(', ') || undefined);
 }
