@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { RETENTION_SECONDS } from '../../../src/runtime/exchange/peer-table.ts';
 import { apart, idOf, settle, TestPeer } from './support/pair.ts';
 
@@ -51,4 +51,31 @@ test('a withdrawn or retracted rumor is not counted', () => {
   ann.exchange.retract(idOf('retracted'));
   settle(ann);
   expect([audit(ann), ann.exchange.fates.unconfirmedCount]).toEqual([[], 0]);
+});
+
+test('backlogs that end together are counted as they are singly, without a step for each friend and rumor', () => {
+  const [singly, together] = [false, true].map((isTogether) => {
+    const ann = new TestPeer('ann');
+    const friends = Array.from({ length: 10 }, (_, at) => new TestPeer(`friend ${at}`));
+    for (const friend of friends) ann.link(friend);
+    // Each friend leaves after another line, and the last of them is still unacknowledged.
+    for (const friend of friends) {
+      ann.publish('early ' + friends.indexOf(friend));
+      settle(ann, ...friends.filter((other) => friends.indexOf(other) > friends.indexOf(friend)));
+      ann.cut(friend);
+    }
+    const { backlogs, fates, peers } = ann.exchange;
+    for (const { id } of peers.devices()) fates.friends.open(id, 0, 'unexplained');
+    for (let at = 0; at < 50; at += 1) ann.publish(`late ${at}`);
+    settle(ann);
+    const has = jest.spyOn(peers, 'has');
+    const end = (): void => peers.devices().forEach((pal) => backlogs.bar(pal, 'excluded'));
+    if (isTogether) fates.friends.together(end);
+    else end();
+    const steps = has.mock.calls.length;
+    return { steps, counts: audit(ann) };
+  });
+  expect(together?.counts).toEqual(singly?.counts);
+  expect(singly?.counts.filter(({ fate, count }) => fate === 'excluded' && count >= 50)).toHaveLength(10);
+  expect(together?.steps).toBeLessThan(150);
 });
