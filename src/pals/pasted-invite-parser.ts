@@ -14,7 +14,7 @@ const MAX_LINKS = 16;
 const spaced = (text: string): string => [...text].map((character) => `[${character}]\\s*`).join('');
 /** Matches a link. The value of `i` is captured in a lookahead, since it may run into the prefix of the next link. */
 const LINK = /* @__PURE__ */ new RegExp(
-  `${spaced('hearsay:invite?')}(?:${spaced('v=')}((?:\\d\\s*){1,4})${spaced('&i=')}(?=([\\w\\s-]*)(&?)))?`,
+  `${spaced('hearsay:invite?')}(?:${spaced('v=')}((?:\\d\\s*){1,4})${spaced('&i=')}(?=([\\w\\s-]*)))?`,
   'gi',
 );
 
@@ -35,10 +35,8 @@ export function findLinks(pasted: unknown): readonly FoundLink[] {
   return (whole.length > 0 ? whole : matches).slice(0, MAX_LINKS).map(linkOf);
 }
 
-function linkOf([, version = '0', text = '', parameter]: RegExpMatchArray): FoundLink {
+function linkOf([, version = '0', text = '']: RegExpMatchArray): FoundLink {
   const words = text.split(/\s+/);
-  // A link with a further parameter is not supported, so the word before `&` is no candidate.
-  if (parameter === '&') words.pop();
   return { version: Number(version.replace(/\s/g, '')), candidates: joined(words.flatMap(pieces)) };
 }
 
@@ -47,11 +45,14 @@ const pieces = (word: string): readonly string[] => word.split(/(?=[_-])/);
 
 /** Removes invisible characters and reply quoting, and undoes the escapes of Markdown, HTML and URLs. */
 function unescaped(text: string): string {
-  return text
-    .replace(/[\p{Cf}\\]/gu, '')
-    .replace(/^[> \t]+/gm, '')
-    .replace(/%(?:3a|3f|3d|26|20)/gi, (escape) => decodeURIComponent(escape))
-    .replace(/&amp;/gi, '&');
+  return (
+    text
+      .replace(/[\p{Cf}\\]/gu, '')
+      .replace(/^[> \t]+/gm, '')
+      // A redirect escapes a link's escapes once more, and so does each redirect around it.
+      .replace(/%(?:25)*(3a|3f|3d|26|20)/gi, (_escape, hex: string) => String.fromCharCode(parseInt(hex, 16)))
+      .replace(/&amp;/gi, '&')
+  );
 }
 
 function* joined(words: readonly string[]): Generator<string> {

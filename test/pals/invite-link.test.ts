@@ -105,11 +105,17 @@ describe('invites', () => {
     });
   });
 
+  test.each([0, 1, 2])('a link with a further parameter is read inside %i redirects', (redirects) => {
+    let text = `https://app.example/#${link}&source=mail`;
+    for (let at = 0; at < redirects; at += 1)
+      text = `https://redirect.example/?url=${encodeURIComponent(text)}&data=05%7C`;
+    expect(parseInvite(text, 0)).toEqual(parseInvite(link, 0));
+  });
+
   test.each<[string, string]>([
     ['an empty text', ''],
     ['a web address', 'https://ann.example/invite'],
     ['a link without a body', 'hearsay:invite?v=1&i='],
-    ['a link with another parameter', `${link}&x=1`],
     ['a link without its last character', link.slice(0, -1)],
     ['a link that is too long', `${link}${'A'.repeat(6_000)}`],
     ['a link with only a signature', `hearsay:invite?v=1&i=${'A'.repeat(86)}`],
