@@ -5,10 +5,12 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import type { Random } from '../../../base/random.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
-import { PROBE_STRANGER_MS } from '../../hyparview/contacts/rendezvous-introducer.ts';
-import { MAX_TAGS, type SoughtTags } from '../../hyparview/contacts/tag-introducer.ts';
+import { INTRODUCE_MS, PROBE_STRANGER_MS } from '../../hyparview/contacts/rendezvous-introducer.ts';
+import { MAX_ANSWERS, MAX_TAGS, type SoughtTags } from '../../hyparview/contacts/tag-introducer.ts';
 import type { OverlayContact } from '../../hyparview/messages.ts';
+import { sample } from '../../hyparview/random-choice.ts';
 import type { RelayStanding } from '../connections/connection-manager-types.ts';
 import { nameOf } from '../wire/topic-names.ts';
 import type { Seek, Strangers } from './overlay-codec.ts';
@@ -18,6 +20,7 @@ export type SoughtOverlay = Pick<TopicOverlay, 'introduced' | 'isAlone' | 'isLea
 
 export interface MemberSeekerPort {
   readonly clock: Pick<Clock, 'after'>;
+  readonly random: Random;
   /** The open topics for which this node wants introductions, by their names on the wire. */
   topics(): ReadonlyMap<string, SoughtOverlay>;
   /** Peers with a link that may know others: bootstrap nodes and pals. */
@@ -28,6 +31,10 @@ export interface MemberSeekerPort {
 
 /** The delay before a blind Seek, and between two Seeks. One covers all topics that open meanwhile (our choice). */
 const SEEK_MS = 1_000;
+/** How long a choice among too many topics stands: until a relay can have answered for each of its tags. */
+const ROTATE_MS = (MAX_TAGS / MAX_ANSWERS + 1) * INTRODUCE_MS;
+/** The tags that go first to topics without a neighbour. Newcomers must also find the others (our choice). */
+const LONELY_TAGS = (MAX_TAGS * 3) / 4;
 /** The most strangers that wait for a probe (our choice: eight nodes may introduce peers at once). */
 const MAX_WAITING = 64;
 /** The most nodes to remember as introducers (our choice: more than anybody configures). */
@@ -155,9 +162,7 @@ export class MemberSeeker {
     if (asked?.isDue === false) return false;
     const open = this.#port.topics();
     if (open.size === 0 && asked?.readsTags !== true) return false;
-    // Beyond the bound, the topics that need members most come first.
-    const chosen = [...open].sort(([, a], [, b]) => Number(b.isAlone) - Number(a.isAlone)).slice(0, MAX_TAGS);
-    const topics = new Map(hasTags ? chosen.map(([topic]) => [tagOf(topic, peer), topic]) : []);
+    const topics = new Map(hasTags ? this.#choose(open).map((topic) => [tagOf(topic, peer), topic]) : []);
     const tagsOf = (holds: (topic: string) => boolean): number[] =>
       [...topics].flatMap(([tag, topic]) => (holds(topic) ? tag : []));
     const tags: SoughtTags = {
@@ -169,6 +174,20 @@ export class MemberSeeker {
     this.#port.send(peer, { type: 'Seek', ...(hasTags && { tags }) });
     return true;
   }
+
+  /** Beyond the bound, topics take turns. The choice is random, since two nodes that rotate in step may never meet. */
+  #choose(open: ReadonlyMap<string, SoughtOverlay>): readonly string[] {
+    const all = [...open.keys()];
+    if (all.length <= MAX_TAGS) return all;
+    this.#once(this.#rotate, ROTATE_MS);
+    const { random } = this.#port;
+    const lonely = all.filter((topic) => open.get(topic)?.isAlone === true);
+    const first = new Set(sample(lonely, LONELY_TAGS, random));
+    const others = all.filter((topic) => !first.has(topic));
+    return [...first, ...sample(others, MAX_TAGS - first.size, random)];
+  }
+
+  readonly #rotate = (): void => this.update();
 
   /** @returns whether all had room */
   #queue(strangers: readonly Stranger[]): boolean {

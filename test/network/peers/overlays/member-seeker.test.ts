@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
+import { seededRandom } from '../../../../src/base/random.ts';
 import { MAX_TAGS } from '../../../../src/network/hyparview/contacts/tag-introducer.ts';
 import type { RelayStanding } from '../../../../src/network/peers/connections/connection-manager-types.ts';
 import { MemberSeeker, tagOf, type SoughtOverlay } from '../../../../src/network/peers/overlays/member-seeker.ts';
@@ -20,6 +21,7 @@ class Stage {
   readonly introduced: [topic: string, members: PeerId[]][] = [];
   readonly seeker = new MemberSeeker({
     clock: this.clock,
+    random: seededRandom(1),
     topics: () => this.topics,
     hosts: () => [HOST],
     standingAt: () => this.standing,
@@ -186,6 +188,17 @@ describe('a search at a relay', () => {
     stage.open(GO);
     stage.clock.advance(0);
     expect(stage.seeks[0]?.tags?.member).toHaveLength(MAX_TAGS);
-    expect(stage.seeks[0]?.tags?.member.slice(0, 2)).toEqual([chess, go]);
+    expect(stage.seeks[0]?.tags?.member.slice(0, 2).toSorted()).toEqual([chess, go].toSorted());
+  });
+
+  test.each([true, false])('beyond the bound, each topic gets its turn. They are alone: %s', (isAlone) => {
+    const stage = new Stage('relay');
+    for (let n = 0; n < MAX_TAGS + 40; n += 1) stage.open(peerOf(1_000 + n), { isAlone });
+    stage.open(GO, { isAlone: false });
+    stage.clock.advance(0);
+    stage.tell([], { byTag: true });
+    for (let second = 0; second < 600; second += 1) stage.clock.advance(1_000);
+    expect(new Set(stage.seeks.flatMap(({ tags }) => tags?.member ?? [])).size).toBe(stage.topics.size);
+    expect(stage.seeks.length).toBeLessThan(20);
   });
 });
