@@ -6,7 +6,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../../transport/address/address.ts';
-import { DataConnection } from '../../transport/rtc/data-connection.ts';
+import { DataConnection, type DataChannelPort } from '../../transport/rtc/data-connection.ts';
 import {
   listenFailed,
   unreachable,
@@ -105,7 +105,8 @@ function parse(address: string): { readonly id: string; readonly place: string }
 
 /** @param remoteAddr the remote multiaddr; on a relayed connection, it starts with the relay's */
 function connect(stream: Libp2pStream, remoteAddr: Libp2pConnection['remoteAddr']): Connection {
-  const connection = new DataConnection(String(remoteAddr).split('/')[2] ?? '', {
+  const parts = String(remoteAddr).split('/');
+  const channel: DataChannelPort = {
     send: (message) => {
       try {
         stream.send(frame(message));
@@ -114,7 +115,8 @@ function connect(stream: Libp2pStream, remoteAddr: Libp2pConnection['remoteAddr'
       }
     },
     end: () => stream.abort(new Error('hearsay has closed this connection')),
-  });
+  };
+  const connection = new DataConnection(parts[2] ?? '', channel, parts.includes('p2p-circuit'));
   const reader = new MessageReader();
   stream.addEventListener('message', ({ data }) =>
     reader.read(data.subarray()).forEach((message) => connection.received(message)),

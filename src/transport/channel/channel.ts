@@ -142,6 +142,10 @@ export class SecureChannel {
     return this.#staticKey;
   }
 
+  get isProxied(): boolean {
+    return this.#connection.isProxied === true;
+  }
+
   get remoteHost(): string {
     return this.#connection.remoteHost;
   }

@@ -107,6 +107,7 @@ export class LinkEffectRunner {
       dialled: connection?.address,
       host: connection?.channel?.remoteHost ?? '',
       isRelayed: connection?.isRelayed === true,
+      ...(connection?.channel?.isProxied === true && { isProxied: true }),
     };
     this.#eventQueue.add(() => this.#options.events.onUp(peer, info));
   }

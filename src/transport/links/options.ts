@@ -7,15 +7,19 @@ import type { Identity } from '../identity.ts';
 import type { LinkNeed } from '../link-core/inputs-and-effects.ts';
 import type { Transport, Visitor } from '../transport.ts';
 
+/** The first connection of a link. */
+export interface LinkOrigin {
+  /** The address, if this node dialled. */
+  readonly dialled: string | undefined;
+  readonly host: string;
+  readonly isRelayed: boolean;
+  readonly isProxied?: boolean;
+}
+
 /** Link events, delivered one at a time from socket events and timers, never from within a call to `Links`. */
 export interface LinkEvents {
-  /**
-   * There is a link to the peer. For each peer, `onUp` and `onDown` alternate. `dialled`: the address, if we dialled.
-   */
-  onUp(
-    peer: PeerId,
-    info: { readonly dialled: string | undefined; readonly host: string; readonly isRelayed: boolean },
-  ): void;
+  /** There is a link to the peer. For each peer, `onUp` and `onDown` alternate. */
+  onUp(peer: PeerId, info: LinkOrigin): void;
   /**
    * The link migrated from a relayed connection to a direct one, or back. `isRelayed`: it is now relayed. `dialled`:
    * the address of the new connection, if we dialled it.

@@ -26,6 +26,7 @@ export interface DataChannelPort {
 
 export class DataConnection implements Connection {
   readonly remoteHost: string;
+  readonly isProxied: boolean;
   readonly #channel: DataChannelPort;
   #listener: ConnectionListener | undefined;
   #outbox: (Uint8Array | typeof BYE)[] = [];
@@ -42,7 +43,8 @@ export class DataConnection implements Connection {
   #endReason: string | undefined;
   #reported = false;
 
-  constructor(remoteHost: string, channel: DataChannelPort) {
+  constructor(remoteHost: string, channel: DataChannelPort, isProxied: boolean = false) {
+    this.isProxied = isProxied;
     this.remoteHost = remoteHost;
     this.#channel = channel;
   }

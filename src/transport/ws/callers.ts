@@ -1,7 +1,10 @@
 /** Identifies the caller behind reverse proxies, and bounds the sockets of each caller's address range. */
-import { hostPrefix } from '../address/address.ts';
+import { hostPrefix, privateNetworkOf } from '../address/address.ts';
 import { isInRange, parseIp, parseIpRange, type IpRange } from '../address/ip.ts';
 import type { WsTransportOptions } from './options.ts';
+
+/** The request headers that reverse proxies and tunnels add, and that no node or browser sends. */
+const PROXY_HEADER = /^(x-forwarded-.*|(hearsay-)?forwarded|via|x-real-ip)$/;
 
 export class Callers {
   readonly #proxies: readonly IpRange[];
@@ -30,6 +33,17 @@ export class Callers {
       if (!isListed) break;
     }
     return caller;
+  }
+
+  /**
+   * Whether a request has come through a proxy, so that its socket's address says nothing about the caller. A caller
+   * that forges a header only harms itself.
+   * @param announced the hosts of the option `announce`. A proxy on this computer that serves one may add no header
+   */
+  isProxied(socketHost: string, headers: object, announced: Iterable<string>): boolean {
+    if (this.#isProxy(socketHost) || Object.keys(headers).some((name) => PROXY_HEADER.test(name))) return true;
+    const isPublic = (host: string): boolean => privateNetworkOf(host) === undefined;
+    return privateNetworkOf(socketHost) === 'loopback' && [...announced].some(isPublic);
   }
 
   /** Counts a socket of `host`, and returns its release, or `undefined` at the limit. An anonymous proxy has none. */

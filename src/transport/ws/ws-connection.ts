@@ -23,6 +23,7 @@ const scratch = new Uint8Array(MAX_WS_FRAME_BYTES);
 
 export class WsConnection implements Connection {
   readonly remoteHost: string;
+  readonly isProxied: boolean;
   readonly safeMessageBytes: number | undefined = SENDS_WHOLE ? MAX_WS_FRAME_BYTES : undefined;
   readonly scratch: Uint8Array | undefined = SENDS_WHOLE ? undefined : scratch;
   readonly #webSocket: WebSocket;
@@ -36,7 +37,14 @@ export class WsConnection implements Connection {
   #onSent: (() => void) | undefined;
 
   /** @param socket the socket under the WebSocket. `null` for connections that Bun dialled */
-  constructor(webSocket: WebSocket, socket: Duplex | null, remoteHost: string, isClient: boolean) {
+  constructor(
+    webSocket: WebSocket,
+    socket: Duplex | null,
+    remoteHost: string,
+    isClient: boolean,
+    isProxied: boolean = false,
+  ) {
+    this.isProxied = isProxied;
     this.#isClient = isClient;
     this.remoteHost = remoteHost;
     this.#socket = socket;

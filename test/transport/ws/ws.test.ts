@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import { connect, type AddressInfo, type Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { friendPageOf } from '../../../src/tools/web/server/friend-page.ts';
@@ -175,7 +175,7 @@ describe('a peer that breaks the rules', () => {
     expect(process.memoryUsage().rss - before).toBeLessThan(64 * MIB);
   });
 
-  test('a message may have 16 fragments, but not 17', async () => {
+  test('a message may have 1,024 fragments, but no more', async () => {
     const server = await serve();
     const fragments = (count: number): Buffer =>
       Buffer.concat([
@@ -184,16 +184,16 @@ describe('a peer that breaks the rules', () => {
         Buffer.from([0x80, 0x80, 0, 0, 0, 0]),
       ]);
     const polite = await upgraded(server);
-    polite.socket.end(fragments(16));
+    polite.socket.end(fragments(1_024));
     expect(await polite.heard.closed).toBe('lost');
     expect(polite.heard.messages).toHaveLength(1);
     const rude = await upgraded(server);
-    rude.socket.write(fragments(17));
+    rude.socket.write(fragments(1_025));
     expect(await rude.heard.closed).toBe('WS_ERR_TOO_MANY_BUFFERED_PARTS');
     expect(rude.heard.messages).toStrictEqual([]);
   });
 
-  test('a frame that arrives byte by byte ends the connection after 256 pieces', async () => {
+  test('a frame that arrives byte by byte ends the connection after 1,024 pieces', async () => {
     const { socket, heard } = await upgraded(await serve());
     socket.setNoDelay(true);
     let closed = false;
@@ -613,7 +613,7 @@ describe('dialling', () => {
       'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: x\r\n\r\n',
       /Sec-WebSocket-Accept/,
     ],
-    ['has a header over 4 KiB', `HTTP/1.1 200 OK\r\nX: ${'x'.repeat(4096)}\r\n\r\n`, /Header overflow/],
+    ['has a header over 16 KiB', `HTTP/1.1 200 OK\r\nX: ${'x'.repeat(16_384)}\r\n\r\n`, /Header overflow/],
   ])('a server that %s is not hearsay', async (_name, text, cause) => {
     await expect(wsTransport().dial(await answering(text), never)).rejects.toEqual(notHearsay(cause));
   });
@@ -747,4 +747,28 @@ test('a WebSocket connection throws for a message over 65,535 bytes, and for a s
   );
   expect(() => hear(connection)).toThrow(expect.objectContaining({ code: 'HEARSAY_INVARIANT' }));
   connection.terminate();
+});
+
+test('a dial accepts an answer to which a proxy has added long headers', async () => {
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  cleanups.push(() => server.close());
+  server.on('headers', (headers) => headers.push(`Content-Security-Policy: ${'x'.repeat(12_000)}`));
+  await once(server, 'listening');
+  const connection = await wsTransport().dial(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`, never);
+  connection.terminate();
+  expect(connection.remoteHost).toBe('127.0.0.1');
+});
+
+test.each<[string, boolean, Record<string, string>, WsTransportOptions?, string[]?]>([
+  ['a plain request', false, {}],
+  ['`X-Forwarded-For`', true, { 'X-Forwarded-For': '10.0.0.7' }],
+  ['`Via`', true, { Via: '1.1 proxy' }],
+  ['a listed proxy', true, {}, { proxies: ['127.0.0.0/8'] }],
+  ['loopback at a node that announces a name', true, {}, {}, ['wss://ann.example']],
+])('%s counts as proxied: %s', async (...[, isProxied, headers, options, announced]) => {
+  const server = await serve(options, undefined, announced);
+  const accepted = server.next();
+  const client = new WebSocket(server.address, 'hearsay.v1', { headers }).on('error', () => undefined);
+  cleanups.push(() => client.terminate());
+  expect((await accepted).isProxied).toBe(isProxied);
 });

@@ -2,12 +2,16 @@
  * Signed address records: where a peer says it can be dialled (docs/protocol/links.md#address-records). Other peers
  * forward them, so each is self-certifying.
  *
- *     id 32 · signature 64 · [seq, expiresMs, dialable, addresses] as a payload (marks/payload-cbor-codec.ts)
+ *     id 32 · signature 64 · [seq, expiresMs, dialable, addresses, public form?] as a payload
  *
  * The signature is Ed25519 over a domain tag and that payload. Future versions may add items, and other forms of
  * addresses. A reader ignores those, and forwards the record unchanged.
+ *
+ * A record with private addresses carries the signature of its public form: the record that has none of them, and the
+ * sequence number before. So each peer that holds the record can derive the one that strangers may get.
  */
 import * as z from 'zod/mini';
+import { isBytes } from '../../../base/util/is-bytes.ts';
 import { concat } from '../../../base/util/concat.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { ID_BYTES, type PeerId } from '../../../base/ids.ts';
@@ -40,6 +44,13 @@ export interface AddressRecord {
   readonly dialable: boolean;
 }
 
+/** The differences of a record's public form. */
+export interface PublicForm {
+  /** Some of the record's addresses. */
+  readonly addresses: readonly string[];
+  readonly dialable: boolean;
+}
+
 /** Why a record was refused. The strings are stable, for counters. */
 export type RecordReason = 'too-large' | 'malformed' | 'bad-signature' | 'expired' | 'too-far-ahead';
 
@@ -54,13 +65,20 @@ const form = tupleOf(
 );
 /** The payload items that this release reads. Future versions may append more. */
 const KNOWN_ITEMS = 4;
+/** The fifth item: a bit for each address that the public form has, its `dialable`, and its signature. */
+const publicForm = tupleOf(z.int().check(z.minimum(0)), z.boolean(), z.custom<Uint8Array>(isBytes));
 
 /**
  * Makes and signs a record.
  * @param given.expiresMs should be `now + RECORD_LIFE_MS`
+ * @param shown the public form, which takes the sequence number before `given.seq`. Without it, anybody gets the record
  * @throws HearsayError `HEARSAY_BAD_ADDRESS`, or `HEARSAY_TOO_LARGE` for more than 8 addresses or 512 bytes in all
  */
-export function makeAddressRecord(identity: Identity, given: Omit<AddressRecord, 'id'>): Uint8Array {
+export function makeAddressRecord(
+  identity: Identity,
+  given: Omit<AddressRecord, 'id'>,
+  shown?: PublicForm,
+): Uint8Array {
   const { addresses, dialable, expiresMs, seq } = given;
   if (addresses.length > MAX_RECORD_ADDRESSES) {
     throw new HearsayError('HEARSAY_TOO_LARGE', {
@@ -69,7 +87,14 @@ export function makeAddressRecord(identity: Identity, given: Omit<AddressRecord,
       value: addresses.length,
     });
   }
-  const stated = encodePayload([seq, expiresMs, dialable, addresses.map((address) => parseAddress(address).url)]);
+  const items: unknown[] = [seq, expiresMs, dialable, addresses.map((address) => parseAddress(address).url)];
+  if (shown !== undefined) {
+    const kept = addresses.filter((address) => shown.addresses.includes(address));
+    const mask = addresses.reduce((bits, address, at) => (kept.includes(address) ? bits | (1 << at) : bits), 0);
+    const other = makeAddressRecord(identity, { seq: seq - 1, expiresMs, dialable: shown.dialable, addresses: kept });
+    items.push([mask, shown.dialable, other.subarray(ID_BYTES, STATED_AT)]);
+  }
+  const stated = encodePayload(items);
   const bytes = concat([identity.publicKey, identity.sign(concat([DOMAIN, stated])), stated]);
   if (bytes.length <= MAX_RECORD_BYTES) return bytes;
   throw new HearsayError('HEARSAY_TOO_LARGE', {
@@ -95,6 +120,24 @@ export function readAddressRecord(bytes: Uint8Array, nowMs: number | undefined):
   const id = peerIdOf(bytes.subarray(0, ID_BYTES));
   if (!verify(id, concat([DOMAIN, stated]), bytes.subarray(ID_BYTES, STATED_AT))) return no('bad-signature');
   return { ok: true, record: { id, seq, expiresMs, dialable, addresses: addresses.filter(isAddress) } };
+}
+
+/**
+ * The record that strangers may get in place of this one, which is the same object if it has no public form. Verifies
+ * nothing. @returns `undefined` if it is malformed
+ */
+export function publicFormOf(bytes: Uint8Array): Uint8Array | undefined {
+  const decoded = decodePayload(bytes.subarray(STATED_AT));
+  if (!decoded.ok || !Array.isArray(decoded.value)) return undefined;
+  if (decoded.value.length <= KNOWN_ITEMS) return bytes;
+  const whole = form.safeParse(decoded.value.slice(0, KNOWN_ITEMS));
+  const shown = publicForm.safeParse(decoded.value[KNOWN_ITEMS]);
+  if (!whole.success) return undefined;
+  if (!shown.success) return bytes;
+  const [seq, expiresMs, , addresses] = whole.data;
+  const [mask, dialable, signature] = shown.data;
+  const stated = encodePayload([seq - 1, expiresMs, dialable, addresses.filter((_, at) => (mask >> at) & 1)]);
+  return concat([bytes.subarray(0, ID_BYTES), signature, stated]);
 }
 
 /** Why a record is invalid at `nowMs`, or `undefined` if its expiry is acceptable. */

@@ -2,6 +2,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { hostPrefix, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
+import type { LinkOrigin } from '../../../transport/links/options.ts';
 
 type Links = Pick<AnyLinks, 'isUp' | 'rangeOf'>;
 
@@ -10,6 +11,12 @@ export function comesFrom(links: Links, peer: PeerId, address: string): boolean 
   const { host } = parseAddress(address);
   // Behind a reverse proxy on this computer, every link comes from loopback.
   return privateNetworkOf(host) !== 'loopback' && links.isUp(peer) && links.rangeOf(peer) === hostPrefix(host);
+}
+
+/** Whether the peer itself is in a private network of this node. A relay or a proxy there may serve anybody. */
+export function isPrivateLink({ host, isRelayed, isProxied = false }: LinkOrigin): boolean {
+  // `nowhere` has the translated forms of public addresses.
+  return !isRelayed && !isProxied && (privateNetworkOf(host) ?? 'nowhere') !== 'nowhere';
 }
 
 export function isOverInternet(links: Links, peer: PeerId): boolean {

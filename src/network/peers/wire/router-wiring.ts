@@ -65,7 +65,8 @@ export function makeRouter({ clock, config, events, host }: NetworkLayerOptions,
       // Only a mutual pal learns an address, and only that of another one.
       if (!overlays().admits(peer) || !connections.isMutual(peer) || !connections.isMutual(sought)) return;
       const { record } = addresses.contact(sought);
-      if (record !== undefined) router.record(peer, record);
+      const shown = record && addresses.forwarded(sought, record, [peer]);
+      if (shown !== undefined) router.record(peer, shown);
     },
     barrier: (done) => host.barrier(done),
   });
