@@ -27,7 +27,7 @@ export function toEffect(effect: PalsEffect): Effect {
     case 'Notify':
       return {
         type: 'report',
-        report: { type: 'event', event: { name: `pal-${effect.notice.type}`, peer: effect.notice.peer } },
+        report: { type: 'event', event: { name: `pal:${effect.notice.type}`, peer: effect.notice.peer } },
       };
     case 'Save':
       return save(PREFIX + effect.peer, effect.record);

@@ -29,7 +29,7 @@ test.each([
 });
 
 test('earlier events do not count, and a revert that logs nothing has no effect', async () => {
-  const earlier$ = from([{ name: 'call-rejected', reason: 'overridden' }]);
+  const earlier$ = from([{ name: 'call-rejected', reason: 'overridden' } as const]);
   expect(await revertOutcome(earlier$, () => Promise.resolve(true))).toBe('whole');
   expect(await revertOutcome(earlier$, () => Promise.resolve(false))).toBe('none');
 });

@@ -97,7 +97,7 @@ describe('the pals agent', () => {
   test('an event reports that a peer added us', () => {
     expect(make().onPoke({ mark: 'pals-gesture', data: gesture('hey', 1) }, bowl(BOB))).toContainEqual({
       type: 'report',
-      report: { type: 'event', event: { name: 'pal-added', peer: BOB } },
+      report: { type: 'event', event: { name: 'pal:added', peer: BOB } },
     });
   });
 

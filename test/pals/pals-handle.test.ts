@@ -33,7 +33,7 @@ describe('node.pals', () => {
       [bob.id],
       [bob.id],
       [ann.id],
-      [`pal-added ${ann.id}`],
+      [`pal:added ${ann.id}`],
     ]);
     await ann.pals.part(bob.id, ['chess']);
     expect([ann.pals.targets(), ann.pals.lists()]).toEqual([[bob.id], ['work']]);

@@ -48,7 +48,7 @@ describe('effects of the inner agent', () => {
     rest('/w'),
     save('key', 1),
     forget('key'),
-    { type: 'report', report: { type: 'event', event: { name: 'mine' } } },
+    { type: 'report', report: { type: 'event', event: { name: 'mine:full' } } },
   ];
 
   // test/rules.md#w4

@@ -94,6 +94,9 @@ export class AppLogStatus {
     const [before, { warnings }] = [this.#reported, this];
     this.#reported = warnings.map(({ name }) => name);
     const isRepaired = before.includes('incomplete') && this.isComplete;
-    return [...warnings.filter(({ name }) => !before.includes(name)), ...(isRepaired ? [{ name: 'complete' }] : [])];
+    return [
+      ...warnings.filter(({ name }) => !before.includes(name)),
+      ...(isRepaired ? [{ name: 'complete' } as const] : []),
+    ];
   }
 }

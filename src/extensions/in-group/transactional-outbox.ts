@@ -109,7 +109,7 @@ export class TransactionalOutbox {
       this.#due.add(key);
       this.#count(key, message.bytes);
       const error = cause as Error;
-      const event = { name: 'not-sent', reason: error.message, error };
+      const event = { name: 'not-sent', reason: error.message, error } as const;
       void this.#view.queue([() => ({ type: 'report', report: { type: 'event', event } })]);
     }
   }

@@ -205,7 +205,9 @@ export class ItemNotices {
     if (given === undefined) this.#guard.run(() => this.#core.conversations.setAside(address));
     else this.#guard.run(() => letters.delete(address));
     const event =
-      given === undefined ? { name: 'invalid-data', method: mark, reason: 'bad-reply' } : { name: NOT_ACCEPTED };
+      given === undefined
+        ? ({ name: 'invalid-data', method: mark, reason: 'bad-reply' } as const)
+        : ({ name: NOT_ACCEPTED } as const);
     this.#context.report({ ...event, peer: bowl.src });
     return undefined;
   }

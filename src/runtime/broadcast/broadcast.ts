@@ -6,6 +6,7 @@
  * subscribe to it likewise. Messages never reach the disk here. A caller that needs durability saves a message first,
  * with `durable-values.ts`, and then publishes it. I/O adapter.
  */
+import type { AgentEventName } from '../../base/agent-event-names.ts';
 import type { Report } from '../../base/agent.ts';
 import { Alarm } from '../../base/util/alarm.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -349,7 +350,7 @@ export class Broadcast {
     return true;
   }
 
-  #reportEvent(name: string, peer: PeerId, reason: string): undefined {
+  #reportEvent(name: AgentEventName, peer: PeerId, reason: string): undefined {
     this.#port.report({ type: 'event', event: { name, peer, reason } });
   }
 }

@@ -3,6 +3,7 @@
  * holds the persistent key-value state of the code that opened it, such as a group.
  */
 import { Buffer } from '#platform';
+import type { AgentEventName } from '../../base/agent-event-names.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { RemoteAgents } from '../broadcast/remote-agent-interfaces.ts';
@@ -70,7 +71,7 @@ export class BroadcastRegistry {
     const values = await DurableValues.read(name, { store, clock, limits, scheduleTurn });
     if (!isWanted()) throw notRunning(name);
     const events = begin(values);
-    const report = (eventName: string, error: Error): void =>
+    const report = (eventName: AgentEventName, error: Error): void =>
       this.#port.report(name, { type: 'event', event: { name: eventName, reason: error.message, error } });
     values.events = {
       reloaded: (cause) => {

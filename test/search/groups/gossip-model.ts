@@ -116,8 +116,7 @@ export class GossipModel {
       model.log(`${device.label}'s app: ${name}`);
       // The app is told of what it lost.
       if (name === 'missed') this.forget(device);
-      if (name === 'bad-rumor' || name === 'bad-payload' || name === 'device-outdated')
-        model.broke('no-false-alarm', `${device.label} says ${name}`);
+      if (name === 'bad-rumor' || name === 'bad-payload') model.broke('no-false-alarm', `${device.label} says ${name}`);
     });
   }
 

@@ -77,8 +77,8 @@ void inTab.publish('talk', ''); // expect: TS2345
 declare const instance: Map<string, string>;
 withGossip(instance, { events }); // expect: TS2769
 
-// An event's name completes, and takes any string.
-export const own: AgentEvent = { name: String('of-a-wrapper') };
+// A wrapper names its own events with a prefix.
+export const own: AgentEvent = { name: `wrapper:${String('full')}` };
 
 // A table of events may stand in a variable, and serves as the argument of each type.
 const table = { move: args(z.string(), z.number()), score: { schema: z.number(), signed: true } };

@@ -241,7 +241,8 @@ export class InPlaceReplica implements Replica<Snapshot> {
 
   #failed({ id, method, args, isMine, isAtomic }: Call, thrown: unknown): void {
     if (isAtomic && !isMine) return;
-    const [name, error] = [isAtomic ? 'call-rejected' : 'call-failed', errorOf(thrown)];
+    const name = isAtomic ? 'call-rejected' : 'call-failed';
+    const error = errorOf(thrown);
     this.#port.report({ name, reason: 'threw', method: method.name, args: argumentsIn(args), error }, id);
   }
 
