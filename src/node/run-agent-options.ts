@@ -1,5 +1,6 @@
 /** The arguments of `node.run`, and their checks. */
-import { expect, HearsayError } from '../base/errors.ts';
+import { expectOptions } from '../base/argument-checks.ts';
+import { expect } from '../base/errors.ts';
 import type { Group } from '../extensions/groups/group-types.ts';
 import type { StatusSource } from './status/status-stream.ts';
 
@@ -30,18 +31,14 @@ export interface InGroup extends StatusSource {
 }
 
 /**
- * Validates the arguments of `node.run`. An unknown option is refused, even if its value is `undefined`: it may be
- * meant to restrict who gets the app's messages, as `in` does, so ignoring it could leak them.
+ * Validates the arguments of `node.run`.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function checkRun(agent: unknown, options: unknown = {}): void {
   expect(Object(agent) === agent, 'agent', 'to be an object of handlers, or to come from `withGossip`', agent);
   expect(typeof options === 'object' && options !== null, 'options', 'to be an object', options);
   expect(!('people' in options), 'options', 'to be `{ in: group }`', 'a group');
-  const unknown = Object.keys(options).find((key) => key !== 'in');
-  if (unknown !== undefined)
-    throw new HearsayError('HEARSAY_BAD_CONFIG', {
-      field: unknown,
-      message: `\`node.run\` has no option \`${unknown}\`. Give \`hops\`, \`hear\` and \`tell\` to \`withGossip\`.`,
-    });
+  for (const field of ['hops', 'hear', 'tell'])
+    expect(!(field in options), field, 'to be given to `withGossip`, and not to `node.run`', field);
+  expectOptions(options, ['in']);
 }

@@ -1,7 +1,7 @@
 /** Implements `node.pals` on top of the pals agent. */
 import { concat, distinctUntilChanged, EMPTY, map, merge, Observable, Subject } from 'rxjs';
-import { expectText, optionsOf, flagsOf } from '../base/argument-checks.ts';
-import { HearsayError } from '../base/errors.ts';
+import { expectText, flagsOf, optionsOf } from '../base/argument-checks.ts';
+import { expect, HearsayError } from '../base/errors.ts';
 import { peerId, type PeerId } from '../base/ids.ts';
 import { isName, MAX_NAME_BYTES } from '../marks/name-validation.ts';
 import { badList } from './core/labels.ts';
@@ -41,8 +41,6 @@ export interface PeopleLookup {
   trustChanged?(block?: BlockChange): void;
   /** Makes a change of friends, labels or blocks after the apps' earlier calls, and before their later ones. */
   inOrder?(change: () => Promise<void>): Promise<void>;
-  /** Reports an option that a call has ignored. The sentence quotes no value, which could be a secret. */
-  unknownOption?(method: string, sentence: string): void;
   /** Resolves once the end of this friendship is saved for the user's other devices. */
   friendDropped?(devices: readonly PeerId[]): Promise<void> | undefined;
   /**
@@ -109,12 +107,27 @@ export class PalsApi implements PalsHandle {
     await this.#known.readmit?.();
   }
 
-  async part(peer: PeerId, lists: readonly string[] = []): Promise<void> {
-    const endsFriendship = checkedLists(lists, composed).length === 0;
-    const devices = this.#devicesOf(peer).filter((device) => !endsFriendship || !this.#known.isOurs(device));
+  async part(peer: PeerId, lists?: readonly string[]): Promise<void> {
+    if (lists !== undefined) return this.#unlabel(peer, checkedLists(lists, composed));
+    const devices = this.#devicesOf(peer).filter((device) => !this.#known.isOurs(device));
+    await Promise.all(devices.map((device) => PalsApi.drop(this, device)));
+    await this.#known.friendDropped?.(devices);
+  }
+
+  async #unlabel(peer: PeerId, lists: readonly string[]): Promise<void> {
+    const devices = this.#devicesOf(peer);
+    if (lists.length === 0) throw badLists('to name a label. To end the friendship, call `part(id)`', lists);
+    const labels = devices
+      .flatMap((device) => PalsApi.recordOf(this, device).lists ?? [])
+      .map((one) => one.normalize());
+    for (const list of lists.map((one) => one.normalize())) {
+      const meant = labels.includes(list) ? undefined : labels.find((one) => one.toLowerCase() === list.toLowerCase());
+      // A call that names both spellings does remove the label.
+      if (meant !== undefined && !lists.some((one) => one.normalize() === meant))
+        throw badLists(`to spell the friend's label as ${JSON.stringify(meant)}`, list);
+    }
     await Promise.all(devices.map((device) => PalsApi.drop(this, device, lists)));
-    if (lists.length > 0) this.#labelled.next();
-    else await this.#known.friendDropped?.(devices);
+    this.#labelled.next();
   }
 
   /** Drops a single device, such as one that a friend has lost, or only removes the labels in `lists`. */
@@ -126,8 +139,13 @@ export class PalsApi implements PalsHandle {
 
   async block(peer: PeerId, options?: { readonly forget?: boolean }): Promise<void> {
     const { forget } = flagsOf(options, { forget: false });
-    this.#reportUnknown('block', options, ['forget']);
     const devices = this.#devicesOf(peer);
+    if (/^0+$/.test(peer))
+      throw new HearsayError('HEARSAY_BAD_PEER_ID', {
+        field: 'peer',
+        message:
+          'The 64 zeros stand for an unknown sender, and are nobody to block. Sign the mark, and block its `by`.',
+      });
     if (devices.some((device) => this.#known.isOurs(device)))
       throw new HearsayError('HEARSAY_REFUSED', {
         field: 'peer',
@@ -244,10 +262,8 @@ export class PalsApi implements PalsHandle {
   }
 
   async invite(options?: InviteOptions): Promise<string> {
-    const { people, ttlMs } = optionsOf(options);
-    this.#reportUnknown('invite', options, ['people', 'ttlMs']);
-    if (typeof options === 'number')
-      this.#known.unknownOption?.('invite', '`pals.invite` ignores a number. Give it `{ people }` or `{ ttlMs }`.');
+    expect(typeof options !== 'number', 'options', 'to be `{ people }` or `{ ttlMs }`', options);
+    const { people, ttlMs } = optionsOf(options, ['people', 'ttlMs']);
     return this.#invites.make({ people, ttlMs });
   }
 
@@ -265,7 +281,6 @@ export class PalsApi implements PalsHandle {
 
   async redeem(link: string, options?: { readonly wait?: boolean }): Promise<PeerId> {
     const { wait } = flagsOf(options, { wait: false });
-    this.#reportUnknown('redeem', options, ['wait']);
     const inviter = this.#waits?.redeemedAt(link);
     const isFriend = (): boolean => inviter !== undefined && this.mutuals().includes(inviter);
     if (wait && !isFriend()) return this.#waits!.wait({ link });
@@ -274,13 +289,6 @@ export class PalsApi implements PalsHandle {
       if (inviter === undefined || !UNANSWERED.includes(error.code) || !isFriend()) throw error;
       return inviter;
     });
-  }
-
-  #reportUnknown(method: string, options: object | undefined, known: readonly string[]): void {
-    const takes = known.map((name) => `\`${name}\``).join(' and ');
-    for (const [name, value] of Object.entries(optionsOf(options)))
-      if (!known.includes(name) && value !== undefined)
-        this.#known.unknownOption?.(method, `\`pals.${method}\` ignores the option \`${name}\`. It takes ${takes}.`);
   }
 }
 
@@ -298,9 +306,9 @@ function composed(list: string): string {
 function checkedLists(lists: readonly string[], read = (list: string): string => list): readonly string[] {
   const bad = Array.isArray(lists) ? badList((lists as readonly string[]).map(read)) : lists;
   if (bad === undefined) return lists;
-  throw new HearsayError('HEARSAY_BAD_DATA', {
-    field: 'lists',
-    rule: `to be a list of names of 1 to ${MAX_NAME_BYTES} bytes`,
-    value: bad,
-  });
+  throw badLists(`to be a list of names of 1 to ${MAX_NAME_BYTES} bytes`, bad);
+}
+
+function badLists(rule: string, value: unknown): HearsayError {
+  return new HearsayError('HEARSAY_BAD_DATA', { field: 'lists', rule, value });
 }

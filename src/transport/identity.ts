@@ -3,6 +3,7 @@
  * shows in a property, in JSON, in an inspection or in an error message. I/O adapter.
  */
 import { absoluteDir, Buffer, readSeed, writeSeed } from '#platform';
+import { optionsOf } from '../base/argument-checks.ts';
 import { primitives } from '../base/crypto/index.ts';
 import { expect, HearsayError } from '../base/errors.ts';
 import { readHex, type PeerId } from '../base/ids.ts';
@@ -54,10 +55,14 @@ export function identityFromSeed(seed: Uint8Array): Identity {
  *   `HEARSAY_STORE_FAILED` if a new one cannot be written
  * @category Networks
  */
-export async function openIdentity(dir: string, options?: { readonly allowGroupAccess?: boolean }): Promise<Identity> {
+export async function openIdentity(
+  dir: string,
+  options?: { readonly allowGroupAccess?: boolean | undefined },
+): Promise<Identity> {
   expect(typeof dir === 'string' && dir !== '', 'dir', 'to be the name of a directory', dir);
+  const { allowGroupAccess } = optionsOf(options, ['allowGroupAccess']);
   const home = absoluteDir(dir);
-  const kept = await readSeed(home, options?.allowGroupAccess);
+  const kept = await readSeed(home, allowGroupAccess);
   if (kept !== undefined) return new Ed25519Identity(kept);
   const seed = primitives().randomBytes(SEED_BYTES);
   await writeSeed(home, seed);

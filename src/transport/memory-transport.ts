@@ -56,7 +56,7 @@ export class MemoryNetwork {
   #lastOffer = 0;
 
   constructor(options?: MemoryNetworkOptions) {
-    const { schedule = (run: () => void) => void nextTurn(run) } = optionsOf(options);
+    const { schedule = (run: () => void) => void nextTurn(run) } = optionsOf(options, ['schedule']);
     expectFunction('schedule', schedule);
     this.#network = {
       schedule,

@@ -145,17 +145,3 @@ test('lines that others cause without end are bounded, and the next one says how
   peers(1);
   expect(written.at(-1)).toEqual({ peer: '0', reason: 'lost', skipped: 4_799 });
 });
-
-test('an ignored part of an address is logged and emitted', async () => {
-  const paper = new Paper();
-  const libp2p = '/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA';
-  const node = await new TestNetwork().node('ann', {
-    logger: pino(paper),
-    bootstrap: [`/ip4/127.0.0.1/tcp/1${libp2p}`],
-  });
-  const event = await next(node.events$, ({ type }) => type === 'address-part-ignored');
-  expect(event).toEqual({ type: 'address-part-ignored', address: `/ip4/127.0.0.1/tcp/1${libp2p}`, part: libp2p });
-  expect(paper.lines.map((line) => JSON.parse(line) as unknown)).toContainEqual(
-    expect.objectContaining({ level: 40, msg: 'address-part-ignored', part: libp2p }),
-  );
-});

@@ -1,10 +1,9 @@
 /** Options and arguments as people mistype them: each mistake is named, and no secret is quoted. */
 import { inspect } from 'node:util';
-import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { peerId, type HearsayError, type PeerId } from '../../src/index.ts';
 import { PROBLEMS } from '../../src/node/problems/problems-option.ts';
 import { befriend, TestNetwork, type TestOptions } from '../support/nodes.ts';
-import { until } from '../support/until.ts';
 
 const start = (options: object = {}, name = 'ann', network = new TestNetwork()) =>
   network.node(name, { [PROBLEMS]: {}, ...options } as TestOptions);
@@ -14,28 +13,28 @@ const errorOf = (promise: Promise<unknown>): Promise<HearsayError> =>
     (error: HearsayError) => error,
   );
 
-function printed(): string[] {
-  const lines: string[] = [];
-  jest.spyOn(console, 'warn').mockImplementation((line: string) => void lines.push(line));
-  return lines;
-}
-afterEach(() => void jest.restoreAllMocks());
-
 describe('`node.pals`', () => {
-  test('each call prints an option that it does not know, without its value', async () => {
-    const lines = printed();
+  test('`invite` refuses a number in the place of its options', async () => {
+    await expect((await start()).pals.invite(3 as never)).rejects.toThrow('`{ people }`');
+  });
+
+  test.each([
+    [[], 'call `part(id)`'],
+    [['work', 'Family'], '"family"'],
+  ])('`part` refuses the labels %j, and changes nothing', async (lists, remedy) => {
     const network = new TestNetwork();
-    const [ann, bob] = [await start({}, 'ann', network), await start({}, 'bob', network)];
-    await bob.pals.redeem(await ann.pals.invite({ ttl: 1_000 } as object), { password: 'hunter2' } as object);
-    await ann.pals.block(bob.id, { erase: true } as object);
-    await ann.pals.invite(3 as never);
-    await until(() => lines.length === 4);
-    expect(lines).toEqual([
-      'hearsay: `pals.invite` ignores the option `ttl`. It takes `people` and `ttlMs`.',
-      'hearsay: `pals.redeem` ignores the option `password`. It takes `wait`.',
-      'hearsay: `pals.block` ignores the option `erase`. It takes `forget`.',
-      'hearsay: `pals.invite` ignores a number. Give it `{ people }` or `{ ttlMs }`.',
-    ]);
+    const [ann, bob] = [await network.node('ann'), await network.node('bob')];
+    await ann.pals.meet(bob.id, ['family', 'work']);
+    await expect(ann.pals.part(bob.id, lists)).rejects.toThrow(remedy);
+    expect(ann.pals.people()).toMatchObject([{ lists: ['family', 'work'] }]);
+    await ann.pals.part(bob.id, ['Family', 'family', 'other']);
+    expect(ann.pals.people()).toMatchObject([{ lists: ['work'] }]);
+  });
+
+  test('`block` refuses the id of an unknown sender', async () => {
+    const { pals } = await start();
+    await expect(pals.block('0'.repeat(64) as PeerId)).rejects.toMatchObject({ code: 'HEARSAY_BAD_PEER_ID' });
+    expect(pals.blocked()).toEqual([]);
   });
 
   test.each(['work', [''], [7]])('`part` explains the labels %j as `meet` does', async (lists) => {
@@ -69,14 +68,23 @@ describe('addresses', () => {
     expect(error.message).toContain(`Expected \`${option}\``);
   });
 
-  test.each([',', ', ', ' ', '\n', ';'])('two in one string, joined by %j, are printed', async (between) => {
-    const lines = printed();
+  test.each([',', ', ', ' ', '\n', ';'])('two in one string, joined by %j, are refused', async (between) => {
     const bootstrap = [`memory://one/${between}memory://other/`];
-    await start({ bootstrap });
-    await (await start()).join({ name: 'chess', bootstrap });
-    await until(() => lines.length === 2);
-    expect(lines).toEqual(Array(2).fill(expect.stringContaining('One string in `bootstrap` has several addresses')));
+    await expect(start({ bootstrap })).rejects.toThrow('Give a list');
+    await expect((await start()).join({ name: 'chess', bootstrap })).rejects.toThrow('Give a list');
   });
+
+  test.each(['tcp://ann.example:7700', 'https://ann.example', 'memory://0.0.0.0', 'mqtt+wss://broker.example/mqtt'])(
+    '%s is refused by a node that could not dial it',
+    async (address) => {
+      const calls = [
+        () => start({ bootstrap: [address] }),
+        () => start({ keepers: [address] }),
+        async () => (await start()).join({ name: 'chess', bootstrap: [address] }),
+      ];
+      for (const call of calls) expect((await errorOf(call())).code).toBe('HEARSAY_BAD_ADDRESS');
+    },
+  );
 });
 
 describe('no error quotes a secret', () => {

@@ -1,5 +1,7 @@
 /** `pals.redeem` and `node.accept` with `wait`. */
 import { expect, test } from '@jest/globals';
+import { implementationOf } from '../../src/base/util/public-api-facade.ts';
+import type { GroupsPart } from '../../src/node/groups-part.ts';
 import type { HearsayNode } from '../../src/index.ts';
 import { ManualClock } from '../support/clock.ts';
 import { next, TestNetwork } from '../support/nodes.ts';
@@ -130,4 +132,13 @@ test('a node tells of a request that its inviter has accepted after `uninvite`',
   await expect(bob.pals.redeem(link, wait)).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
   await ended;
   expect([await told, bob.pals.mutuals()]).toMatchObject([{ peer: ann.id }, [ann.id]]);
+});
+
+test('a join that 0.12 has saved with unknown options goes on without them', async () => {
+  const net = new TestNetwork();
+  const [ann, bob] = [await net.node('ann'), await net.node('bob')];
+  const link = await (await ann.group('trip')).invite();
+  const options = { as: 'holiday', retention: { messages: 5, days: 3 }, files: { qouta: 1 } } as object;
+  await (implementationOf(bob) as { part: GroupsPart }).part.accept(link, { options, wasHere: false });
+  expect((await bob.group('holiday', { create: false })).name).toBe('holiday');
 });

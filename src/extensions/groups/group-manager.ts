@@ -16,7 +16,7 @@ import { credentialsOf } from './keys/group-credentials.ts';
 import type { GroupWelcome } from './invites/group-registry-agent.ts';
 import { GroupRegistry, type GroupRegistryHost } from './invites/group-registry.ts';
 import type { Retention } from './messages/message-store.ts';
-import { expectName, groupOptionsOf, retentionOf, unknownOptionsIn } from './api/group-options.ts';
+import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group-types.ts';
 import type { InviteAdmission } from './invites/invite-admission.ts';
 import type { Applicant } from './membership/refusal-to-admit.ts';
@@ -223,8 +223,8 @@ export class GroupManager {
 
   async group<T>(name: string, given?: OpenOptions<T>): Promise<Group<T>> {
     expectName('name', name);
-    const options = groupOptionsOf(given);
-    const { create } = flagsOf(options, { create: true });
+    const options = groupOptionsOf(given, ['create']);
+    const { create } = flagsOf({ create: options.create }, { create: true });
     return this.#handOut(await this.#open(name, create, options), create, options);
   }
 
@@ -254,8 +254,6 @@ export class GroupManager {
         // If this write fails, the next opening repeats it.
         if (files.load !== saved.load || files.quota !== saved.quota)
           this.registry.change(handle.name, { files }).catch(() => undefined);
-        for (const option of unknownOptionsIn(options))
-          handle.warn({ name: 'unknown-option', reason: `\`${option}\` is no option of a group, and has no effect` });
         const facade = facadeOf<Group>(handle, PUBLIC_MEMBERS);
         const facades = this.#facades.get(handle) ?? new this.running.code!.SchemaValidatingGroupViews();
         this.#facades.set(handle, facades);
@@ -271,7 +269,7 @@ export class GroupManager {
 
   /** @param wasHere whether the group `as` existed when the app first called `node.accept` */
   async accept<T>(link: string, given?: AcceptOptions<T>, wasHere?: boolean): Promise<Group<T>> {
-    const options = groupOptionsOf(given);
+    const options = groupOptionsOf(given, ['as', 'wait']);
     const { as } = options;
     if ((link as unknown) instanceof Promise)
       throw new HearsayError('HEARSAY_BAD_INVITE', {
@@ -280,7 +278,7 @@ export class GroupManager {
       });
     if (as !== undefined) expectName('as', as);
     const keep = this.#retentionOf(options);
-    if (flagsOf(options, { wait: false }).wait) return this.#acceptPatiently(link, options);
+    if (flagsOf({ wait: options.wait }, { wait: false }).wait) return this.#acceptPatiently(link, options);
     const route = this.#routeOf(link);
     // An ordinary invite notes in this very turn whether the group `as` exists.
     const inviter = route instanceof Promise ? await route : route;

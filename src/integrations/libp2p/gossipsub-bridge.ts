@@ -8,7 +8,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { uncheckedRumorId, type RumorId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { endOf, expectOptions, TopicBridge, type Bridge, type BridgeEnd } from '../../node/topics/bridge.ts';
+import { endOf, expectBridgeOptions, TopicBridge, type Bridge, type BridgeEnd } from '../../node/topics/bridge.ts';
 import type { TopicBacklog } from '../../node/topics/shared-topic.ts';
 import type { Published, Topic } from '../../node/topics/topic-types.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
@@ -49,7 +49,7 @@ export function bridgeGossipsub(
   const here = new DeduplicatingEnd(endOf('topic', topic));
   const isGossipsub = typeof libp2p?.services?.pubsub?.publish === 'function';
   expect(isGossipsub, 'libp2p', 'to be a libp2p node with gossipsub as `services.pubsub`', typeof libp2p);
-  expectOptions(options, ['name', 'filter', 'waitMs']);
+  expectBridgeOptions(options, ['name', 'filter', 'waitMs']);
   const { name = topic.name, filter = () => true, waitMs = 0 } = options;
   expect(typeof name === 'string', 'name', 'to be a string', name);
   expect(Number.isFinite(waitMs) && waitMs >= 0, 'waitMs', 'to be a number of milliseconds, 0 or more', waitMs);

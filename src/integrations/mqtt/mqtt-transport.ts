@@ -2,7 +2,7 @@
  * A transport that uses MQTT brokers as circuit relays (docs/protocol/links.md#mqtt-brokers). Its addresses end in
  * `/to/<call>` as a relay's do, so the node treats its links as relayed, and upgrades them by hole punching.
  */
-import { expectObject } from '../../base/argument-checks.ts';
+import { expectOptions } from '../../base/argument-checks.ts';
 import { systemClock } from '../../base/clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
@@ -64,9 +64,7 @@ export function mqttTransport(brokers: readonly (string | MqttBroker)[]): Transp
 function checkBroker(given: string | MqttBroker): MqttBroker {
   const broker = typeof given === 'string' ? { url: given } : given;
   expect(!Array.isArray(broker), 'broker', 'to be a URL or an object', 'a list');
-  expectObject('broker', broker);
-  for (const field of Object.keys(broker))
-    expect(BROKER_FIELDS.includes(field), 'broker', `to have no other fields than ${BROKER_FIELDS.join(', ')}`, field);
+  expectOptions(broker, BROKER_FIELDS, 'broker');
   const { username, password } = broker;
   for (const [field, value] of Object.entries({ username, password })) {
     const fits = value === undefined || (typeof value === 'string' && value.length <= MAX_LOGIN_LENGTH);

@@ -4,7 +4,7 @@
  * transform the message (the option `map`), so that each copy is new.
  */
 import { lastValueFrom, merge, ReplaySubject, Subject, Subscription, takeUntil, timer, type Observable } from 'rxjs';
-import { expectObject } from '../../base/argument-checks.ts';
+import { expectOptions } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { TopicMessage } from './topic-message-format.ts';
@@ -220,7 +220,7 @@ export const bridge: BridgeMaker = Object.assign(
       options: { readonly there?: BridgeOptions; readonly back?: BridgeOptions } = {},
     ): Bridge => {
       // A top-level `filter` would be ignored, and everything would cross.
-      expectOptions(options, ['there', 'back']);
+      expectBridgeOptions(options, ['there', 'back']);
       const { there = {}, back = {} } = options;
       return new TopicBridge([directionOf(one, other, there), directionOf(other, one, back)]);
     },
@@ -230,7 +230,7 @@ export const bridge: BridgeMaker = Object.assign(
 function directionOf(from: Topic, to: Topic, options: BridgeOptions): Direction {
   const ends = [endOf('from', from), endOf('to', to)] as const;
   if (ends[0].sharesWith(ends[1])) throw notBridgeable('to', to);
-  expectOptions(options, ['filter', 'map']);
+  expectBridgeOptions(options, ['filter', 'map']);
   return [...ends, options];
 }
 
@@ -238,10 +238,9 @@ function directionOf(from: Topic, to: Topic, options: BridgeOptions): Direction 
  * Rejects unknown options, so that a misspelt or misplaced `filter` does not make a bridge copy every message.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
-export function expectOptions(options: object, known: readonly string[]): void {
-  expectObject('options', options);
+export function expectBridgeOptions(options: object, known: readonly string[]): void {
+  expectOptions(options, known);
   for (const [field, value] of Object.entries(options)) {
-    expect(known.includes(field), field, `to be one of the known options: ${known.join(', ')}`, field);
     if (field === 'filter' || field === 'map')
       expect(value === undefined || typeof value === 'function', field, 'to be a function', value);
   }

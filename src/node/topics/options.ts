@@ -1,8 +1,10 @@
 /** Checks the options of `node.join`. */
+import { expectOptions } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
 import { MAX_HOPS, type NodeLimits } from '../../base/limits.ts';
 import { isName, MAX_NAME_BYTES } from '../../marks/name-validation.ts';
-import { formatAddress, readAddress } from '../../transport/address/address.ts';
+import { readAddressToDial } from '../../transport/address/address-to-dial.ts';
+import { formatAddress } from '../../transport/address/address.ts';
 import type { JoinOptions } from './topic-types.ts';
 
 /** The options with their defaults, and all addresses as URLs. */
@@ -13,16 +15,18 @@ const OVERHEAD_BYTES = 32;
 const KNOWN: readonly string[] = ['name', 'bootstrap', 'hops', 'maxMessageBytes', 'repeat'];
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
-export async function checkJoin(given: JoinOptions, { maxPayloadBytes }: NodeLimits): Promise<CheckedJoin> {
+export async function checkJoin(
+  given: JoinOptions,
+  { maxPayloadBytes }: NodeLimits,
+  schemes: readonly string[],
+): Promise<CheckedJoin> {
   expect(typeof given === 'object' && given !== null, 'options', 'to be an object with a `name`', given);
   const most = Math.max(0, maxPayloadBytes - OVERHEAD_BYTES);
   const { name, bootstrap = [], hops = MAX_HOPS, maxMessageBytes = most, repeat = false } = given;
-  // An unknown option may be a password.
-  for (const field of Object.keys(given))
-    expect(KNOWN.includes(field), field, `to be one of the known options: ${KNOWN.join(', ')}`, field);
+  expectOptions(given, KNOWN);
   expect(typeof name === 'string' && isName(name), 'name', `to be a string of 1 to ${MAX_NAME_BYTES} bytes`, name);
   expect(Array.isArray(bootstrap), 'bootstrap', 'to be a list of addresses', bootstrap);
-  const urls = await Promise.all(bootstrap.map(urlOf));
+  const urls = await Promise.all(bootstrap.map((address: string) => urlOf(address, schemes)));
   expect(isWhole(hops, 1, MAX_HOPS), 'hops', `to be an integer from 1 to ${MAX_HOPS}`, hops);
   expect(
     isWhole(maxMessageBytes, 1, most),
@@ -34,8 +38,8 @@ export async function checkJoin(given: JoinOptions, { maxPayloadBytes }: NodeLim
   return { name, bootstrap: urls, hops, maxMessageBytes, repeat };
 }
 
-async function urlOf(address: string): Promise<string> {
-  const { url, peer } = await readAddress(address, 'bootstrap');
+async function urlOf(address: string, schemes: readonly string[]): Promise<string> {
+  const { url, peer } = await readAddressToDial(address, 'bootstrap', schemes);
   return formatAddress(url, peer);
 }
 

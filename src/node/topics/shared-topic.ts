@@ -21,6 +21,8 @@ export interface TopicApp {
 
 /** The interface through which topics use their node. */
 export interface TopicsPort {
+  /** The URL schemes of the node's transports. */
+  readonly schemes: readonly string[];
   readonly limits: NodeLimits;
   /** Sets a timer. The result cancels it. */
   after(delayMs: number, run: () => void): () => void;

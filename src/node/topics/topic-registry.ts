@@ -23,7 +23,7 @@ export class TopicRegistry {
   /** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_CLOSED`, and what `node.run` throws */
   async join(given: JoinOptions): Promise<Topic> {
     const { checkJoin, SharedTopic: Shared, TopicHandle } = await load();
-    const options = await checkJoin(given, this.#port.limits);
+    const options = await checkJoin(given, this.#port.limits, this.#port.schemes);
     if (this.#closed) throw closed();
     // Before the overlay starts, which forgets the members in a private network that nothing names.
     const disconnect = this.#port.contact(options.bootstrap);

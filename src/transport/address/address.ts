@@ -24,8 +24,6 @@ export interface Address {
   readonly port: number | undefined;
   /** The peer that must answer at this address. */
   readonly peer?: PeerId;
-  /** A part of a multiaddr that hearsay does not use: `/p2p/…`, or the port behind a `dnsaddr`. */
-  readonly ignored?: string;
 }
 
 /** Longest address, in characters: 253 for a DNS name, 64 for a peer id, and the rest for scheme, port and path. */
@@ -37,34 +35,46 @@ const MULTIADDR_HOST = /^\/(?:ip4|ip6|dns|dns4|dns6|dnsaddr)\/([^/]+)/;
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { ws: 80, wss: 443 };
 
 /**
- * Reads an address from a person or a config: a URL or a multiaddr.
+ * Reads an address from a person or a config: a URL or a multiaddr. Hosts show a service's address with `https://`, so
+ * that stands for `wss://`, and `http://` for `ws://`.
  * @param option the option that has the address, for the error's message. Programs rely on its `field` being `address`
+ * @param schemes those of the node's transports, one of which may serve `http` itself
  * @throws HearsayError `HEARSAY_BAD_ADDRESS`
  */
-export function readAddress(text: string, option: string = 'address'): Promise<Address> {
-  return fromUrlOrMultiaddr(text).catch((error: unknown) => {
+export async function readAddress(
+  text: string,
+  option: string = 'address',
+  schemes: readonly string[] = [],
+): Promise<Address> {
+  try {
+    expectText(text);
+    // If the first URL ends in a slash, a URL parser takes the second for its path.
+    if (/\S[\s,;]+[a-z][\w+]*:\/\//i.test(text)) throw bad('to have one address in each string. Give a list', text);
+    const address = await fromUrlOrMultiaddr(text);
+    // The user would take it for a check of who answers.
+    if (text.startsWith('/') && text.includes('/p2p/'))
+      throw bad('to be without `/p2p/…`. A peer id of hearsay goes behind `#`', text);
+    if (!/^https?$/.test(address.scheme) || schemes.includes(address.scheme)) return address;
+    return parseAddress(formatAddress(address.url.replace('http', 'ws'), address.peer));
+  } catch (error) {
     if (!(error instanceof HearsayError) || error.rule === undefined || error.field !== 'address') throw error;
     const { code, field, rule, value, message } = error;
     throw new HearsayError(code, { field, rule, value, message: message.replace(field, option) });
-  });
+  }
 }
 
-/** Whether a second URL follows the first. If that ends in a slash, a URL parser takes the second for its path. */
-export function hasSeveralAddresses(text: unknown): boolean {
-  return typeof text === 'string' && /\S[\s,;]+[a-z][\w+]*:\/\//i.test(text);
-}
-
-async function fromUrlOrMultiaddr(text: string): Promise<Address> {
+/**
+ * Parses a URL or a multiaddr. Unlike {@link readAddress}, it skips a `/p2p/…`, which TXT records have.
+ * @throws HearsayError `HEARSAY_BAD_ADDRESS`
+ */
+export async function fromUrlOrMultiaddr(text: string): Promise<Address> {
   expectText(text);
   if (!text.startsWith('/')) return parseAddress(text);
   // Like a URL, a multiaddr may end in `#<peer id>`, which is hearsay's own extension and is split off first.
   const [multiaddr = '', ...peer] = text.split(/(?=#)/);
-  const found = await fromMultiaddr(multiaddr);
-  if (found === undefined) throw bad('to be a multiaddr such as /ip4/192.0.2.1/tcp/7700/ws', text);
-  return {
-    ...fromUrl(found.url + peer.join(''), text),
-    ...(found.ignored !== undefined && { ignored: found.ignored }),
-  };
+  const url = await fromMultiaddr(multiaddr);
+  if (url === undefined) throw bad('to be a multiaddr such as /ip4/192.0.2.1/tcp/7700/ws', text);
+  return fromUrl(url + peer.join(''), text);
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { resolveTxt } from '#platform';
 import { HearsayError } from '../../base/errors.ts';
-import { formatAddress, parseAddress, readAddress, type Address } from './address.ts';
+import { formatAddress, parseAddress, fromUrlOrMultiaddr, type Address } from './address.ts';
 
 /** The most addresses from one name, including those of names within it. */
 const MAX_ADDRESSES = 16;
@@ -65,7 +65,7 @@ async function gather(
 /** @returns `undefined` for other TXT records of the name, and for addresses of other transports */
 async function readRecord(text: string): Promise<Address | undefined> {
   try {
-    return text.startsWith('dnsaddr=') ? await readAddress(text.slice('dnsaddr='.length)) : undefined;
+    return text.startsWith('dnsaddr=') ? await fromUrlOrMultiaddr(text.slice('dnsaddr='.length)) : undefined;
   } catch {
     return undefined;
   }

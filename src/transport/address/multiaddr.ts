@@ -7,32 +7,20 @@ import { lazily } from '../../base/util/lazy-import.ts';
 
 const load = /* @__PURE__ */ lazily(() => import('@multiformats/multiaddr'));
 
-/** A multiaddr as a URL. */
-export interface FromMultiaddr {
-  /** `ws://…`, `wss://…`, or `dnsaddr://<name>`, whose TXT records hold the addresses. */
-  readonly url: string;
-  /** The unused part: a libp2p peer id (`/p2p/…`), or whatever follows a `dnsaddr` name. */
-  readonly ignored: string | undefined;
-}
-
 const FORM = /^(?:(?:ip4|ip6|dns|dns4|dns6)\/tcp(?<over>\/ws|\/wss|\/tls\/ws)?|dnsaddr(?:\/tcp)?)(?:\/p2p)?$/;
 
-/** @returns `undefined` if this is not a multiaddr, or not one that we can dial */
-export async function fromMultiaddr(text: string): Promise<FromMultiaddr | undefined> {
+/**
+ * @returns `ws://…`, `wss://…`, or `dnsaddr://<name>`, whose TXT records hold the addresses with their ports.
+ *   `undefined` if this is not a multiaddr, or not one that we can dial
+ */
+export async function fromMultiaddr(text: string): Promise<string | undefined> {
   const parts = await componentsOf(text);
   const form = FORM.exec(parts.map(({ name }) => name).join('/'));
   if (form === null) return undefined;
   const [{ name: kind = '', value: host = '' } = {}, { value: port = '' } = {}] = parts;
   const { over = '/ws' } = form.groups ?? {};
   const scheme = over === '/ws' ? 'ws' : 'wss';
-  return {
-    url: kind === 'dnsaddr' ? `dnsaddr://${host}` : `${scheme}://${kind === 'ip6' ? `[${host}]` : host}:${port}`,
-    ignored:
-      parts
-        .filter(({ name }, at) => name === 'p2p' || (kind === 'dnsaddr' && at > 0))
-        .map(({ name, value }) => `/${name}/${value}`)
-        .join('') || undefined,
-  };
+  return kind === 'dnsaddr' ? `dnsaddr://${host}` : `${scheme}://${kind === 'ip6' ? `[${host}]` : host}:${port}`;
 }
 
 async function componentsOf(text: string): Promise<readonly { readonly name: string; readonly value?: string }[]> {

@@ -3,10 +3,22 @@
  * would not do: TypeScript projects with legacy module resolution do not find the types behind `#ws`.
  */
 import { wsTransport as ofPlatform } from '#ws';
-import { expectFunction, expectObject } from '../../base/argument-checks.ts';
+import { expectFunction, expectOptions } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
+import { parseIpRange } from '../address/ip.ts';
 import type { Transport } from '../transport.ts';
 import type { WsTransportOptions } from './options.ts';
+
+const KNOWN: readonly (keyof WsTransportOptions)[] = [
+  'tls',
+  'page',
+  'origins',
+  'proxies',
+  'hasEdgeProxy',
+  'maxSockets',
+  'maxSocketsPerAddress',
+  'onRefused',
+];
 
 /**
  * The default transport: WebSockets, for `ws://` and `wss://` addresses. You need it only to set options. Throws
@@ -16,10 +28,10 @@ import type { WsTransportOptions } from './options.ts';
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function wsTransport(options: WsTransportOptions = {}): Transport {
-  expectObject('options', options);
+  expectOptions(options, KNOWN);
   const { tls, page, onRefused, origins = [], proxies = [] } = options;
   // A falsy option counts as absent, because programs write conditions such as `tls: isPublic && certificates`.
-  if (tls) expectObject('tls', tls);
+  if (tls) expectOptions(tls, ['cert', 'key', 'ca'], 'tls');
   if (page) expectFunction('page', page);
   if (onRefused) expectFunction('onRefused', onRefused);
   const isText = (value: unknown): boolean => typeof value === 'string';
@@ -29,5 +41,7 @@ export function wsTransport(options: WsTransportOptions = {}): Transport {
     expect(list.every(isText), field, 'to be a list of strings', given);
     return list;
   };
+  for (const proxy of listOf('proxies', proxies))
+    expect(parseIpRange(proxy) !== undefined, 'proxies', 'to list IP addresses, or ranges such as 10.0.0.0/8', proxy);
   return ofPlatform({ ...options, origins: listOf('origins', origins), proxies: listOf('proxies', proxies) });
 }

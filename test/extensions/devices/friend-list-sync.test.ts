@@ -28,7 +28,7 @@ async function apart(world: Timed, laptop: Device, phone: Device, act?: () => Pr
 }
 
 test.each([
-  ['friend', [], []],
+  ['friend', undefined, []],
   ['label', ['family'], ['']],
 ])('a dropped %s does not return by a device that the friend links meanwhile', async (_what, lists, left) => {
   const { world, laptop, phone, bob } = await family();
@@ -42,7 +42,7 @@ test.each([
 });
 
 test.each([
-  ['friend', [], []],
+  ['friend', undefined, []],
   ['label', ['family'], ['a,b']],
 ])('a dropped %s outvotes more changes that another device makes apart', async (_what, lists, left) => {
   const { world, laptop, phone, bob } = await family();

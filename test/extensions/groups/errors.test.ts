@@ -202,13 +202,14 @@ test('a name for people has no control characters', async () => {
   });
 });
 
-test('a misspelt option of a group raises an event, and the group opens', async () => {
+test.each([
+  ['retension', { retension: { messages: 5 } }],
+  ['files.qouta', { files: { qouta: 1, load: 1 } }],
+  ['retention.days', { retention: { days: 1 } }],
+])('the unknown option `%s` is refused, and no group is made', async (field, options) => {
   const ann = await new Friends().node('Ann');
-  const options = { retension: { messages: 5 }, files: { qouta: 1, load: 1 }, latest: 3, create: true };
-  const reasons: string[] = [];
-  (await ann.group('trip', options)).events$.subscribe(({ name, reason }) => reasons.push(`${name} ${reason}`));
-  expect(reasons.map((text) => text.split(' ', 2).join(' '))).toEqual([
-    'unknown-option `retension`',
-    'unknown-option `files.qouta`',
-  ]);
+  const refusal = { code: 'HEARSAY_BAD_CONFIG', field };
+  await expect(ann.group('trip', options as object)).rejects.toMatchObject(refusal);
+  await expect(ann.accept('hearsay:invite', options as object)).rejects.toMatchObject(refusal);
+  await expect(ann.group('trip', { create: false })).rejects.toThrow('trip');
 });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { CERT, KEY } from './certificate.ts';
 import { run } from './command.ts';
-import { complains, directory, end, file, hearsay, meets, newDir, up, type Up } from './processes.ts';
+import { complains, directory, end, file, hearsay, newDir, up, type Up } from './processes.ts';
 
 let sharedNode: Promise<Up> | undefined;
 /** One node for all tests that do not change it. */
@@ -177,18 +177,6 @@ describe('bad input', () => {
     await once(other, 'connection');
     await end(ann);
     other.close();
-  });
-
-  test('a libp2p peer id in an address is ignored with a warning', async () => {
-    const ann = await up();
-    const port = new URL(ann.address).port;
-    const bob = await up(
-      '-c',
-      `/dns/localhost/tcp/${port}/ws/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA`,
-    );
-    await bob.tells(meets);
-    await complains(bob, /Ignored \/p2p\/12D3KooW\w+: hearsay has its own peer ids/);
-    await end(ann, bob);
   });
 });
 

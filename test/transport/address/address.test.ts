@@ -52,21 +52,32 @@ describe('readAddress', () => {
     ['/dns4/ann.example/tcp/443/wss', 'wss://ann.example', 'ann.example', 443],
     ['/dns6/ann.example/tcp/7700/tls/ws', 'wss://ann.example:7700', 'ann.example', 7700],
     ['/dnsaddr/ann.example', 'dnsaddr://ann.example', 'ann.example', undefined],
-    ['/dnsaddr/ann.example/tcp/1', 'dnsaddr://ann.example', 'ann.example', undefined, { ignored: '/tcp/1' }],
+    ['/dnsaddr/ann.example/tcp/1', 'dnsaddr://ann.example', 'ann.example', undefined],
     [`/ip4/1.2.3.4/tcp/1#${PEER}`, 'ws://1.2.3.4:1', '1.2.3.4', 1, { peer: PEER }],
-    [`/ip4/1.2.3.4/tcp/1/ws/p2p/${LIBP2P}`, 'ws://1.2.3.4:1', '1.2.3.4', 1, { ignored: `/p2p/${LIBP2P}` }],
-    [
-      `/dnsaddr/ann.example/p2p/${LIBP2P}`,
-      'dnsaddr://ann.example',
-      'ann.example',
-      undefined,
-      { ignored: `/p2p/${LIBP2P}` },
-    ],
   ])('readAddress reads %s', async (text, url, host, port, more = {}) => {
     const address = { url, scheme: url.split(':')[0], host, port, ...more };
     expect(await readAddress(text)).toStrictEqual(address);
     if (!text.startsWith('/')) expect(parseAddress(text)).toStrictEqual(address);
   });
+
+  test.each([
+    ['https://Relay.example/', 'wss://relay.example'],
+    ['https://relay.example:80/hearsay', 'wss://relay.example:80/hearsay'],
+    [`HTTP://1.2.3.4:7700#${PEER}`, `ws://1.2.3.4:7700#${PEER}`],
+  ])('readAddress takes %s for %s', async (text, meant) => {
+    expect(await readAddress(text)).toStrictEqual(parseAddress(meant));
+  });
+
+  test('an `http` address stays as it is for a transport that serves that scheme', async () => {
+    expect(await readAddress('http://ann.example', 'bootstrap', ['http'])).toMatchObject({ scheme: 'http' });
+  });
+
+  test.each(['/ip4/1.2.3.4/tcp/1/ws', '/dnsaddr/ann.example'])(
+    'a libp2p peer id behind %s is refused',
+    async (text) => {
+      await expect(readAddress(`${text}/p2p/${LIBP2P}`)).rejects.toThrow('without `/p2p/…`');
+    },
+  );
 
   test.each([
     ['', 'to be a URL'],
@@ -142,8 +153,7 @@ describe('readAddress', () => {
       fc.property(hostile, async (text) => {
         try {
           const address = await readAddress(text);
-          const { ignored: _, ...expected } = address;
-          if (!isDeepStrictEqual(parseAddress(formatAddress(address.url, address.peer)), expected)) return false;
+          if (!isDeepStrictEqual(parseAddress(formatAddress(address.url, address.peer)), address)) return false;
           hostPrefix(address.host);
           privateNetworkOf(address.host);
           isDialable(address);

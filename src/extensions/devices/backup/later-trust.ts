@@ -125,7 +125,11 @@ export class LaterTrust {
         (label) => !kept.some((one) => labelsOf.get(one)?.includes(label)) && this.#has(device, label),
       );
       if (kept.length > 0 ? gone.length === 0 : !this.#has(device)) continue;
-      for (const one of ids) await pals.part(one, kept.length > 0 ? gone : []);
+      for (const one of ids) {
+        const left = gone.filter((label) => this.#has(one, label));
+        if (kept.length === 0) await pals.part(one);
+        else if (left.length > 0) await pals.part(one, left);
+      }
       if (kept.length === 0) narrowed.push({ change: 'dropped', peer: device });
       else narrowed.push(...gone.map((label) => ({ change: 'unlabelled' as const, peer: device, label })));
     }

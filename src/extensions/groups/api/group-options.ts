@@ -1,5 +1,5 @@
 /** Validates the options with which an app opens a group: its name, its schema, and its retention. */
-import { expectObject, optionsOf } from '../../../base/argument-checks.ts';
+import { expectOptions, optionsOf } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { refuseRemovedOptions } from '../../../base/removed-options.ts';
 import { isName, MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
@@ -16,34 +16,28 @@ export function expectName(field: string, name: unknown): void {
     throw bad(field, `to be the name of a group, 1 to ${MAX_NAME_BYTES} bytes`, name);
 }
 
+/** The options that hold further ones, with the names of those. */
+export const NESTED_OPTIONS = { retention: ['messages', 'bytes'], files: ['load', 'quota'] } as const;
+const KNOWN = ['schema', 'retention', 'latest', 'files'];
+/** Options of the command, the page and `share`, which an error does not offer. */
+const INTERNAL = ['claim', 'mustSend'];
+
 /**
  * Reads the options of `node.group` and `node.accept`. A misplaced schema is an error, or nothing would be validated.
+ * @param own the options that only this call has
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
-export function groupOptionsOf<Options extends GroupOptions>(given: Options | undefined): Partial<Options> {
-  const options = optionsOf(given);
-  refuseRemovedOptions('group', options);
-  if (options.schema === undefined)
-    for (const [field, value] of [['options', options] as const, ...Object.entries(options)])
-      if (isSchema(value) && ('~standard' in value || /^s[chk]+[aeh]*m|^valid/i.test(field)))
-        throw bad(field, 'to be written as `{ schema }`', 'a schema');
+export function groupOptionsOf<Options extends GroupOptions>(
+  given: Options | undefined,
+  own: readonly (keyof Options & string)[],
+): Partial<Options> {
+  if (isSchema(given)) throw bad('options', 'to be written as `{ schema }`', 'a schema');
+  refuseRemovedOptions('group', given);
+  const internal = INTERNAL.filter((name) => name in Object(given));
+  const options = optionsOf(given, [...KNOWN, ...own, ...internal] as (keyof Options & string)[]);
+  for (const name of ['retention', 'files'] as const)
+    if (options[name] !== undefined) expectOptions(options[name], NESTED_OPTIONS[name], name);
   return options;
-}
-
-const KNOWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  options: ['schema', 'retention', 'latest', 'files', 'claim', 'create', 'as', 'wait', 'mustSend'],
-  retention: ['messages', 'bytes'],
-  files: ['load', 'quota'],
-};
-
-/** The names of options that have no effect. */
-export function unknownOptionsIn(options: GroupOptions): readonly string[] {
-  const all: Readonly<Record<string, unknown>> = { ...options, options };
-  return Object.entries(KNOWN_OPTIONS).flatMap(([name, known]) =>
-    Object.keys(all[name] ?? {})
-      .filter((field) => !known.includes(field))
-      .map((field) => (name === 'options' ? field : `${name}.${field}`)),
-  );
 }
 
 /**
@@ -56,8 +50,6 @@ export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Rete
   const { schema, retention = {}, latest, files = {} } = options;
   if (schema !== undefined && !isSchema(schema))
     throw bad('schema', 'to be a Standard Schema, such as one of zod', schema);
-  expectObject('retention', retention);
-  expectObject('files', files);
   if (latest !== undefined) expectCount('latest', latest);
   for (const [field, value] of Object.entries(files))
     if (!Number.isSafeInteger(value) || value < 0) throw bad(`files.${field}`, 'to be a number of bytes', value);

@@ -31,7 +31,8 @@ export class MembershipCalls {
 
   async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {
     const group = this.#group;
-    const { for: whom, ...others } = optionsOf(options);
+    expect(typeof options !== 'number', 'options', 'to be an object such as `{ people: 5 }`', options);
+    const { for: whom, ...others } = optionsOf(options, ['people', 'device', 'befriend', 'anyMember', 'for']);
     if (whom !== undefined) return this.#invitePersonally(whom, others);
     const { people, device, befriend = true, anyMember = false } = others;
     expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);

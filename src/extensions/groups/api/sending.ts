@@ -1,6 +1,6 @@
 /** The calls by which an app sends, edits and takes back messages: checks each one, and hands it to the core. */
 import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
-import { flagsOf, optionsOf } from '../../../base/argument-checks.ts';
+import { flagsOf } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { refuseRemovedOptions } from '../../../base/removed-options.ts';
 import { checkAsReceived, refuseUnreadable } from '../../../marks/check-as-received.ts';
@@ -27,7 +27,7 @@ export class Sending<T> {
   async send(schema: Schema | undefined, given: unknown, options?: SendOptions): Promise<void> {
     const group = this.#group;
     const { our, clock } = group.port;
-    const isStored = options === undefined || !isEphemeral(optionsOf(options));
+    const isStored = options === undefined || !isEphemeral(options);
     const data = this.#checked(schema, given);
     await this.#files.secure(data, async () => {
       await group.admitted();

@@ -96,7 +96,7 @@ export class LazyGroupFiles {
     source: FileSource,
     about: { readonly name?: string; readonly type?: string } = {},
   ): Promise<Attachment> {
-    const { name, type } = optionsOf((about as typeof about | null) ?? undefined);
+    const { name, type } = optionsOf((about as typeof about | null) ?? undefined, ['name', 'type']);
     for (const [field, value] of Object.entries({ name, type }))
       if (value !== undefined && typeof value !== 'string')
         throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
@@ -131,7 +131,7 @@ export class LazyGroupFiles {
       url: async (options) => (await open()).url(file, type, signalOf(options)),
       path: async (options) => (await (await open()).whole(file, signalOf(options))).pathOf(file) ?? notInPages(),
       stream: (options) => {
-        const { from = 0 } = optionsOf(options);
+        const { from = 0 } = optionsOf(options, ['from']);
         expect(Number.isSafeInteger(from) && from >= 0 && from <= size, 'from', `to be from 0 to ${size}`, from);
         let at = from;
         const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
@@ -329,7 +329,7 @@ function progressOf(opening: Promise<Files>, file: string): Observable<FileProgr
 }
 
 function signalOf(options: LoadOptions | undefined): AbortSignal | undefined {
-  const { signal } = optionsOf(options);
+  const { signal } = optionsOf(options, ['signal']);
   const isSignal =
     signal === undefined || typeof (signal as Partial<AbortSignal> | null)?.throwIfAborted === 'function';
   expect(isSignal, 'signal', 'to be an AbortSignal', signal);

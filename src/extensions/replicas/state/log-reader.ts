@@ -1,5 +1,5 @@
 /** Reads a store's past, by applying the stored calls to a tree of its own. */
-import { expectObject, expectText } from '../../../base/argument-checks.ts';
+import { expectOptions, expectText } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import type { ReplicaPort } from '../layer/replica.ts';
 import { inSlices, SLICE_BYTES } from '../layer/slices.ts';
@@ -20,9 +20,8 @@ export const MAX_HISTORY_PAGE = 10_000;
 type Log = Pick<ReplicaPort, 'storedCalls' | 'pause'>;
 
 export async function historyOf(log: Log, store: SharedStore, options: HistoryOptions = {}): Promise<PastChange[]> {
-  expectObject('options', options);
-  const { before, limit = MAX_HISTORY_PAGE, ...unknown } = options;
-  for (const [field, value] of Object.entries(unknown)) expect(false, field, 'to be `before` or `limit`', value);
+  expectOptions(options, ['before', 'limit']);
+  const { before, limit = MAX_HISTORY_PAGE } = options;
   if (before !== undefined) expectText('before', before);
   const isLimit = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY_PAGE;
   expect(isLimit, 'limit', `to be an integer from 1 to ${MAX_HISTORY_PAGE}`, limit);

@@ -1,5 +1,5 @@
 /** `simulateApp`: deterministic simulation of a user's app on many real nodes. See docs/guides/simulating.md. */
-import { expectObject } from '../../../base/argument-checks.ts';
+import { expectOptions } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import { seededRandom, type Random } from '../../../base/random.ts';
 import { expectOneOf, expectInteger } from '../option-checks.ts';
@@ -28,7 +28,7 @@ const MAX_PEOPLE = 10_000;
 export async function simulateApp<App extends MessageSource>(
   options: SimulateAppOptions<App>,
 ): Promise<Simulation<App>> {
-  expectObject('options', options);
+  expectOptions(options, ['run', 'people', 'friends', 'graph', 'seed']);
   const { run, seed = 1 } = options;
   expect(typeof run === 'function', 'run', 'to be a function that starts your app on a node', run);
   expectInteger('seed', seed, 0, 2 ** 32 - 1);

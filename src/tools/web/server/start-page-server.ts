@@ -1,6 +1,6 @@
 /** `showPage`: wires a node, the demo and the web page's server together. */
 import { isObservable } from 'rxjs';
-import { expectObject } from '../../../base/argument-checks.ts';
+import { expectOptions } from '../../../base/argument-checks.ts';
 import { expect, type HearsayError } from '../../../base/errors.ts';
 import type { App } from '../../../node/running-app.ts';
 import { PAGE, type PageAddress } from '../../../extensions/control/controlled-node.ts';
@@ -114,7 +114,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
 
 function check(node: HearsayNode, options: PageOptions): void {
   expect(typeof node?.run === 'function', 'node', 'to be a node from `createNode`', typeof node);
-  expectObject('options', options);
+  expectOptions(options, ['app', 'port', 'practise']);
   const { app, port = 0, practise = false } = options;
   expect(
     app === undefined || isObservable(app?.received$),

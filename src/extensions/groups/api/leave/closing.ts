@@ -60,7 +60,7 @@ export class Closing {
 
   async leave(options?: Parameters<Group['leave']>[0]): Promise<void> {
     const group = this.#group;
-    const { everywhere, now } = flagsOf(options, { everywhere: false, now: true });
+    const { everywhere, now } = flagsOf(options, { everywhere: false, now: true }, ['successor']);
     const given = options?.successor;
     const successor = given === undefined || given === null ? undefined : peerId(given);
     this.#expectToLeave(everywhere, successor);

@@ -1,0 +1,43 @@
+/** The names of a node's options. They have their own file, so that `tabNode` checks them before a node loads. */
+import { expectOptions } from '../base/argument-checks.ts';
+import { refuseRemovedOptions } from '../base/removed-options.ts';
+import type { NodeOptions } from './options.ts';
+
+const KNOWN: readonly (keyof NodeOptions)[] = [
+  'dir',
+  'wait',
+  'allowGroupAccess',
+  'name',
+  'link',
+  'showCode',
+  'listen',
+  'announce',
+  'relay',
+  'direct',
+  'stun',
+  'storeForFriends',
+  'storeForAnybody',
+  'keepers',
+  'outbox',
+  'nearby',
+  'bootstrap',
+  'discover',
+  'overlay',
+  'backup',
+  'identity',
+  'store',
+  'durability',
+  'admins',
+  'limits',
+  'network',
+  'password',
+  'transports',
+  'clock',
+  'logger',
+];
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` for an unknown or removed option */
+export function expectNodeOptions(given: NodeOptions): void {
+  refuseRemovedOptions('createNode', given);
+  expectOptions(given, KNOWN);
+}
