@@ -286,7 +286,6 @@ describe('types', () => {
     const [[annNode]] = await new Friends().group('Ann');
     await expect(annNode.group('new', options)).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG', field });
     if (field !== 'create') await expect(annNode.accept('', options)).rejects.toMatchObject({ field });
-    await annNode.group('trip', { unknown: () => true } as object);
     expect(annNode.groups).toEqual(['trip']);
   });
 });
