@@ -21,7 +21,7 @@ export const REMOVED_OPTIONS = {
 } as const;
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` if `options` has a removed option of that call */
-export function refuseRemovedOptions(call: keyof typeof REMOVED_OPTIONS, options: object): void {
+export function refuseRemovedOptions(call: keyof typeof REMOVED_OPTIONS, options: unknown): void {
   for (const [field, reason] of Object.entries(REMOVED_OPTIONS[call])) {
     const value = field
       .split('.')

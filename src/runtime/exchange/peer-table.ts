@@ -212,6 +212,14 @@ export class PeerTable {
     return this.#rumors.isStoredAt(slot, column) || (number > since && number <= restoredTo && this.isReader(id, slot));
   }
 
+  /** Neither {@link has} nor {@link isInOutboxFor} holds for a rumor after this number. */
+  evidenceTo({ column, restoredTo }: Peer): number {
+    const rumors = this.#rumors;
+    const outbox = this.get(OUTBOX);
+    const inOutboxTo = outbox === undefined ? 0 : Math.max(outbox.cursor, rumors.newestStoredAt(outbox.column));
+    return Math.max(restoredTo, rumors.newestStoredAt(column), inOutboxTo);
+  }
+
   /** Whether the rumor is meant to travel, and may be an own one. Under proxy passing, the log does not say. */
   mayBeOwn(slot: number): boolean {
     const { source, forwarding } = this.#rumors;

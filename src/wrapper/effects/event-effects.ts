@@ -5,7 +5,7 @@ export function eventEffect(event: AgentEvent): Effect {
   return { type: 'report', report: { type: 'event', event } };
 }
 
-export function failure(name: string, thrown: unknown, details?: Partial<AgentEvent>): Effect {
+export function failure(name: AgentEvent['name'], thrown: unknown, details?: Partial<AgentEvent>): Effect {
   const error = errorOf(thrown);
   return eventEffect({ name, reason: error.message, error, count: 1, ...details });
 }
@@ -22,6 +22,6 @@ export function errorOf(thrown: unknown): Error {
 }
 
 /** Deletes saved messages that can no longer be read, and counts them in the event `name`. */
-export function dropUnreadable(name: string, keys: readonly string[]): readonly Effect[] {
+export function dropUnreadable(name: AgentEvent['name'], keys: readonly string[]): readonly Effect[] {
   return keys.length === 0 ? [] : [...keys.map((key) => forget(key)), eventEffect({ name, count: keys.length })];
 }

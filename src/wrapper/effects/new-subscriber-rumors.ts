@@ -96,7 +96,13 @@ export class NewSubscriberRumors {
   report(): Effect | undefined {
     const error = this.#error;
     if (error === undefined) return undefined;
-    const event = { name: 'answer-dropped', peer: this.to, count: this.#dropped, reason: error.message, error };
+    const event = {
+      name: 'answer-dropped' as const,
+      peer: this.to,
+      count: this.#dropped,
+      reason: error.message,
+      error,
+    };
     return { type: 'report', report: { type: 'event', event } };
   }
 

@@ -25,7 +25,9 @@ export class BacklogReview {
     const standings = ids.map((id) => [id, this.#port.isTarget(id) ? standingOf(id) : 'parted'] as const);
     // A friend's new device inherits from the removed one, so backlogs begin before any ends.
     for (const [id, standing] of standings) if (standing === 'owed') this.#begin(id, after);
-    for (const [id, standing] of standings) if (standing !== 'owed') this.#end(id, standing);
+    exchange.fates.friends.together(() => {
+      for (const [id, standing] of standings) if (standing !== 'owed') this.#end(id, standing);
+    });
   }
 
   #begin(id: PeerId, after: number): void {
