@@ -1,41 +1,33 @@
 /**
  * Tells an app's own events from the received ones that its target hands back. Publishing those again would loop, since
- * each publication is a new message. A delivery has one of three states, and is matched by value at most once:
+ * each publication is a new message. A delivery is *open* while an equal event is its echo, and has one echo at most:
  *
- *     current    its listeners run        to `over` at its echo. Otherwise to `pending`, or `over` if `echoes` is false
- *     pending    it may still come back   to `over` at an equal event, after `ECHO_MS`, or beyond `MAX_PENDING`
- *     over
+ *     `echoes`       the target               a delivery is open
+ *     true           an adapter               until its echo, or beyond `MAX_PENDING`
+ *     false          an adapter               never
+ *     undefined      an emitter, a Subject    until its dispatch has returned, or that promise has settled
  *
- * A delivery whose dispatch throws is `over` at once.
  * `#compare` gives the verdict of the first rule that fits an event:
  *
- * 1. It has a delivery's token: an echo, in any state. If rule 3 has taken an equal event for that echo, own, once.
+ * 1. It has a delivery's token: an echo. If rule 3 has taken an equal event for that echo, own, once.
  * 2. `echoes` is false: own.
- * 3. It equals the current delivery: an echo.
- * 4. `echoes` is true, and it has the very data of a pending delivery: an echo.
- * 5. It equals no pending delivery: own.
- * 6. `echoes` is true: an echo. But a target counts as a socket, which hands nothing back, while it has never echoed
- *    and has kept a delivery: for over `FIRST_ECHO_MS`, or until `MAX_PENDING` has pushed it out.
- * 7. It has the id or the very data of an equal pending delivery: an echo.
- * 8. Otherwise own, and the oldest equal delivery is over. Beyond `MAX_REPEATS` such events in a row, a loop.
+ * 3. It equals an open delivery: an echo.
+ * 4. It has the very data of a delivery that has had no echo, or equal data and its id: an echo.
+ * 5. Otherwise own.
  *
- * With `promisesEchoes`, `judge` also ends a loop of changed events: it counts the own events that directly follow a
- * delivery of their mark, since that mark's last echo. Invariant: `#byKey` indexes exactly `#pending`. Sans-I/O.
+ * A target that breaks its rule would loop for ever, so beyond `MAX_REPEATS` rounds the verdict is `loop`. A round is
+ * an own event that equals a closed delivery without an echo. If `echoes` is true, it is one that directly follows a
+ * delivery of its mark, since that mark's last echo. Invariant: `#byKey` indexes exactly `#pending`. Sans-I/O.
  */
 import type { Message } from '../intercept/operator-types.ts';
+import { hasMethods } from './port.ts';
 
-/** A delivery may come back for this long (our choice). */
-export const ECHO_MS = 10_000;
-/** An emitter that has handed nothing back after this long is taken for a socket, which never does (our choice). */
-const FIRST_ECHO_MS = 2_000;
+/** The rounds of a loop follow each other within this time (our choice). */
+export const LOOP_MS = 10_000;
 /** The most deliveries that may still come back (our choice: the most rumors in an app's log). */
 export const MAX_PENDING = 16_384;
-/**
- * Of events that each equal a delivery just before them, this many in a row are published, and the next is taken for a
- * loop (our choice). More are allowed once the target has been seen to keep a delivery.
- */
-export const MAX_REPEATS = 4;
-export const MAX_REPEATS_IF_KEPT = 64;
+/** The rounds in a row that are published, since an app may well answer "ok" with "ok" (our choice). */
+export const MAX_REPEATS = 64;
 
 /** `loop`: the event may be an echo or new, and has repeated so often that it is dropped. */
 export type EchoVerdict = 'own' | 'echo' | 'loop';
@@ -43,10 +35,11 @@ export type EchoVerdict = 'own' | 'echo' | 'loop';
 interface Delivery {
   readonly event: Message;
   readonly atMs: number;
+  isOpen: boolean;
   /** Computed once it is needed, which most targets never come to. */
   key?: string;
   /** An equal event was taken for its echo. */
-  isGuessed?: boolean;
+  isMatched?: boolean;
 }
 
 export class EchoGuard {
@@ -60,22 +53,15 @@ export class EchoGuard {
   readonly #byKey = new Map<string, Set<Delivery>>();
   /** By their data, if those are an object. A listener may change it before an asynchronous emitter calls ours. */
   readonly #byData = new WeakMap<object, Delivery>();
-  /** For each key: the repeats in a row, and the time of the last. Ordered by that time. */
+  /** For each key: the rounds in a row, and the time of the last. Ordered by that time. */
   readonly #repeats = new Map<string, { readonly count: number; readonly atMs: number }>();
   /** By mark, since its last echo: how often an own event followed a delivery, and whether a delivery came last. */
   readonly #unechoed: Map<string, { count: number; isDelivered: boolean }> | undefined;
-  #hasEchoed = false;
-  /** A pending delivery has expired, or was dropped for lack of room. `#hasOverflowed` is the latter alone. */
-  #hasKept = false;
   #hasOverflowed = false;
 
-  /**
-   * @param echoes whether the target hands each delivery back by value, if that is known
-   * @param keyOf equal for events that would be published alike
-   * @param promisesEchoes whether the app has said that it does. A missing echo then means a changed one
-   */
-  constructor(echoes: boolean | undefined, keyOf: (event: Message) => string, promisesEchoes: boolean = false) {
-    this.#unechoed = promisesEchoes ? new Map() : undefined;
+  /** @param keyOf equal for events that would be published alike */
+  constructor(echoes: boolean | undefined, keyOf: (event: Message) => string) {
+    this.#unechoed = echoes === true ? new Map() : undefined;
     this.#echoes = echoes;
     this.#keyOf = keyOf;
   }
@@ -85,18 +71,27 @@ export class EchoGuard {
     return this.#current !== undefined && this.#echoes !== false;
   }
 
-  /** Whether the target echoes, and a delivery that may still come back was forgotten for lack of room. */
+  /** Whether an open delivery was forgotten for lack of room. */
   get mayMissEcho(): boolean {
-    return this.#hasOverflowed && (this.#hasEchoed || this.#echoes === true);
+    return this.#hasOverflowed;
   }
 
-  /** Runs `dispatch`, which calls `note` with an object that only a delivery's echo can have. */
+  /**
+   * Runs `dispatch`, which calls `note` with an object that only a delivery's echo can have. If it throws, no echo is
+   * expected.
+   */
   deliver<T>(event: Message, nowMs: number, dispatch: (note: (token: object) => void) => T): T {
-    const delivery: Delivery = (this.#current = { event, atMs: nowMs });
+    const delivery: Delivery = (this.#current = { event, atMs: nowMs, isOpen: this.#echoes === true });
     this.#unechoed?.set(event.mark, { count: this.#unechoed.get(event.mark)?.count ?? 0, isDelivered: true });
     try {
       const result = dispatch((token) => this.#tokens.set(token, delivery));
-      if (this.#current === delivery && this.#echoes !== false) this.#expect(delivery);
+      if (this.#current !== delivery || this.#echoes === false) return result;
+      if (!delivery.isOpen && hasMethods(result, 'then')) {
+        const close = (): void => void (delivery.isOpen = false);
+        delivery.isOpen = true;
+        (result as PromiseLike<unknown>).then(close, close);
+      }
+      this.#expect(delivery);
       return result;
     } finally {
       this.#current = undefined;
@@ -107,16 +102,16 @@ export class EchoGuard {
     const verdict = this.#compare(event, token, nowMs);
     const run = this.#unechoed?.get(event.mark);
     if (verdict !== 'own' || run?.isDelivered !== true) return verdict;
-    run.count = (run.count + 1) % (MAX_REPEATS_IF_KEPT + 1);
+    run.count = (run.count + 1) % (MAX_REPEATS + 1);
     run.isDelivered = false;
     return run.count === 0 ? 'loop' : 'own';
   }
 
   #compare(event: Message, token: unknown, nowMs: () => number): EchoVerdict {
     const known = this.#tokens.get(token as object);
-    if (known?.isGuessed === true) {
+    if (known?.isMatched === true) {
       // The equal event that was taken for this echo was the app's own, so this one goes in its place.
-      known.isGuessed = false;
+      known.isMatched = false;
       return 'own';
     }
     if (known !== undefined) return this.#echo(known);
@@ -126,7 +121,7 @@ export class EchoGuard {
       current?.event.mark === event.mark &&
       (isSame(current.event.data, event.data) || this.#key(current) === this.#keyOf(event))
     ) {
-      current.isGuessed = true;
+      current.isMatched = true;
       return this.#echo(current);
     }
     return this.#pending.size + this.#repeats.size === 0 ? 'own' : this.#judgeLate(event, nowMs());
@@ -140,25 +135,22 @@ export class EchoGuard {
 
   #judgeLate(event: Message, nowMs: number): EchoVerdict {
     this.#expire(nowMs);
-    const same = this.#echoes === true ? this.#byData.get(event.data as object) : undefined;
+    const same = this.#byData.get(event.data as object);
     if (same?.event.mark === event.mark && this.#pending.has(same)) return this.#echo(same);
     const key = this.#keyOf(event);
-    const [oldest] = this.#pending;
     const equal = this.#byKey.get(key) ?? [];
+    for (const one of equal)
+      if (one.isOpen || (event.id !== undefined && event.id === one.event.id)) return this.#echo(one);
     const [first] = equal;
     const count = (this.#repeats.get(key)?.count ?? 0) + 1;
     this.#repeats.delete(key);
     if (first === undefined) return 'own';
-    const isSocket = !this.#hasEchoed && (this.#hasKept || nowMs - oldest!.atMs > FIRST_ECHO_MS);
-    if (this.#echoes === true && !isSocket) return this.#echo(first);
-    for (const one of equal) if (isFrom(one.event, event)) return this.#echo(one);
     this.#drop(first);
     this.#repeats.set(key, { count, atMs: nowMs });
-    return count > (this.#hasKept ? MAX_REPEATS_IF_KEPT : MAX_REPEATS) ? 'loop' : 'own';
+    return count > MAX_REPEATS ? 'loop' : 'own';
   }
 
   #echo(delivery: Delivery): 'echo' {
-    this.#hasEchoed = true;
     this.#unechoed?.delete(delivery.event.mark);
     if (this.#current === delivery) this.#current = undefined;
     else this.#drop(delivery);
@@ -176,14 +168,12 @@ export class EchoGuard {
 
   #expire(nowMs: number): void {
     for (const delivery of this.#pending) {
-      if (nowMs - delivery.atMs <= ECHO_MS && this.#pending.size <= MAX_PENDING) break;
-      this.#hasOverflowed ||= nowMs - delivery.atMs <= ECHO_MS;
+      if ((delivery.isOpen || nowMs - delivery.atMs <= LOOP_MS) && this.#pending.size <= MAX_PENDING) break;
+      this.#hasOverflowed ||= delivery.isOpen;
       this.#drop(delivery);
-      this.#repeats.delete(delivery.key!);
-      this.#hasKept = true;
     }
     for (const [key, { atMs }] of this.#repeats) {
-      if (nowMs - atMs <= 2 * ECHO_MS && this.#repeats.size <= MAX_PENDING) break;
+      if (nowMs - atMs <= LOOP_MS && this.#repeats.size <= MAX_PENDING) break;
       this.#repeats.delete(key);
     }
   }
@@ -198,12 +188,6 @@ export class EchoGuard {
   #key(delivery: Delivery): string {
     return (delivery.key ??= this.#keyOf(delivery.event));
   }
-}
-
-/** Whether an equal event has the delivery's id, or its very data. */
-function isFrom(delivered: Message, event: Message): boolean {
-  const isObject = typeof event.data === 'object' && event.data !== null;
-  return event.id === undefined ? isObject && event.data === delivered.data : event.id === delivered.id;
 }
 
 /** An emitter takes the list of `args` apart. */

@@ -5,7 +5,7 @@
 import type { AgentEvent, Mark } from '../../base/agent.ts';
 import { isPlain } from '../../marks/payload-cbor-encoder.ts';
 import { metadataKeysOf, type Method } from '../replace-method.ts';
-import { MAX_REPEATS_IF_KEPT } from './echo-guard.ts';
+import { MAX_REPEATS } from './echo-guard.ts';
 import { hasMethods } from './port.ts';
 
 /** A handler that runs for a friend's event. */
@@ -66,24 +66,11 @@ export class HandlerWarnings {
     } else if (mark === running.mark && !running.hasSentItsEvent) this.#sentAgain(running, name);
   }
 
-  /**
-   * A handler on the result itself would hide an unhandled rejection. So the caller gets a derived promise, which only
-   * an `async` function's caller cannot tell from the original.
-   */
-  returned(name: string, method: Method, result: unknown): unknown {
-    if (method.constructor.name !== 'AsyncFunction' || !hasMethods(result, 'catch')) return result;
-    return (result as Promise<unknown>).catch((error: unknown) => {
-      const reason = `A call of \`${name}\` was shared before its promise rejected. If the method can refuse a call, write \`{ send: '${name}', ifResolved: true }\`.`;
-      this.#warn({ name: 'rejected-call-shared', method: name, reason });
-      throw error;
-    });
-  }
-
   #sentAgain(running: Running, name: string): void {
     running.hasSentItsEvent = true;
     const rounds = (this.#rounds.get(running.mark) ?? 0) + 1;
     this.#rounds.set(running.mark, rounds);
-    if (rounds !== MAX_REPEATS_IF_KEPT) return;
+    if (rounds !== MAX_REPEATS) return;
     const seen = running.isPending
       ? `\`${name}\` was called while \`${running.name}\` waited, for ${rounds} events \`${running.mark}\` in a row. Calls from elsewhere, such as requests, are fine. If the handler makes them, and`
       : `\`${running.name}\` has answered ${rounds} events \`${running.mark}\` in a row by calling \`${name}\`. If`;

@@ -25,6 +25,7 @@ export interface PortListener {
 }
 
 export interface Port {
+  /** `undefined` for an emitter or a Subject, which echoes only during the dispatch. */
   readonly echoes: boolean | undefined;
   readonly waits?: boolean | undefined;
   /** Whether `listen` may run again without a consequence. An app's own `subscribe` may open a connection. */

@@ -68,22 +68,20 @@ describe('the console', () => {
     expect(printed).toEqual([]);
   });
 
-  test.each<[string, object, number]>([
-    ['an instance with methods', new (class extends Map {})(), 1],
-    ['an empty object', {}, 0],
+  test.each<[string, object]>([
+    ['an empty object', {}],
     [
       'an instance without methods',
       new (class {
         count = 0;
       })(),
-      0,
     ],
-    ['an agent with `onStop` alone', { onStop() {} }, 0],
-    ['an agent with a helper', { onPoke() {}, help() {} }, 0],
-  ])('with `marks`, %s runs, and is warned only if it is no agent', async (_, object, count) => {
+    ['an agent with `onStop` alone', { onStop() {} }],
+    ['an agent with a helper', { onPoke() {}, help() {} }],
+  ])('with `marks`, %s runs, and prints nothing', async (_, object) => {
     const ann = await new Programs().start('Ann');
     await (await ann.run('lend', withGossip(object as Agent, { marks }))).publish('answer', 'hi');
-    expect(printed).toHaveLength(count);
+    expect(printed).toEqual([]);
   });
 
   test.each([

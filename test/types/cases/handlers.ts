@@ -59,3 +59,10 @@ withGossip(handlers(game, { line: 'handle' }), { events }); // expect: TS2769
 withGossip(handlers(game, { move: { send: 'sendAny' } }), { events: { move } }); // expect: TS2769
 handlers({ say(_text: string) {} }, { line: 'sya' }); // expect: TS2322
 withGossip(handlers({ say(_count: number) {} }, { line: 'say' }), { events }); // expect: TS2769
+
+// A sending method that returns a promise needs `ifResolved`.
+declare const form: { save(text: string): Promise<void>; onSave(text: string): Promise<void> };
+handlers(form, { line: { send: 'save', receive: 'onSave', ifResolved: false } });
+handlers(form, { line: { receive: 'onSave' } });
+handlers(form, { line: { send: 'save', receive: 'onSave' } }); // expect: TS2322
+handlers(form, { line: 'save' }); // expect: TS2322

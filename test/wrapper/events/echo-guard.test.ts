@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { ECHO_MS, EchoGuard, MAX_REPEATS, MAX_REPEATS_IF_KEPT } from '../../../src/wrapper/events/echo-guard.ts';
+import { EchoGuard, LOOP_MS, MAX_REPEATS } from '../../../src/wrapper/events/echo-guard.ts';
 
 function guarding(echoes?: boolean) {
   const guard = new EchoGuard(echoes, ({ mark, data }) => JSON.stringify([mark, data]));
@@ -16,24 +16,30 @@ function guarding(echoes?: boolean) {
   return { deliver, judge, repeats };
 }
 
-test('each delivery is an echo once, and not after its time', () => {
+test('with `echoes: true`, each delivery is an echo once, however late', () => {
   const { deliver, judge } = guarding(true);
   for (const data of ['a', 'b']) deliver(data, 0);
-  expect([judge('a', 1), judge('a', 2), judge('b', ECHO_MS + 1)]).toEqual(['echo', 'own', 'own']);
+  expect([judge('b', 10 * LOOP_MS), judge('b', 10 * LOOP_MS)]).toEqual(['echo', 'own']);
 });
 
-test('an emitter that has handed nothing back for a while is taken for a socket', () => {
-  const { deliver, judge } = guarding(true);
+test('an emitter echoes only until its `emit` has returned', () => {
+  const { deliver, judge } = guarding();
   deliver('a', 0);
-  deliver('b', 3_000);
-  expect(judge('b', 3_001)).toBe('own');
+  expect(judge('a', 0)).toBe('own');
 });
 
-test('a target that has kept a delivery may repeat more events, but not without end', () => {
-  const kept = guarding();
-  kept.deliver('kept', 0);
-  expect([guarding().repeats(0), kept.repeats(ECHO_MS + 1)]).toEqual([MAX_REPEATS, MAX_REPEATS_IF_KEPT]);
-});
+test.each(['resolve', 'reject'] as const)(
+  'an emitter echoes until the promise of its `emit` has settled: %s',
+  async (how) => {
+    const guard = new EchoGuard(undefined, (event) => JSON.stringify(event));
+    const [event, emitting] = [{ mark: 'chat', data: 'a' }, Promise.withResolvers<void>()];
+    for (const _ of 'ab') void guard.deliver(event, 0, () => emitting.promise);
+    const before = guard.judge(event, undefined, () => 0);
+    emitting[how]();
+    await Promise.allSettled([emitting.promise]);
+    expect([before, guard.judge(event, undefined, () => 0)]).toEqual(['echo', 'own']);
+  },
+);
 
 test('an event that follows no delivery ends a row of repeats', () => {
   const { judge, repeats } = guarding();
@@ -41,11 +47,11 @@ test('an event that follows no delivery ends a row of repeats', () => {
   expect([judge('ok', 1), repeats(2)]).toEqual(['own', MAX_REPEATS]);
 });
 
-test('a delivered object is an echo, unless the app has changed it', () => {
+test('a delivered object is an echo, even if a listener has changed it', () => {
   const [{ deliver, judge }, same, changed] = [guarding(), { n: 1 }, { n: 2 }];
   for (const data of [same, changed]) deliver(data, 0);
   changed.n = 3;
-  expect([judge(same, 1), judge(changed, 1)]).toEqual(['echo', 'own']);
+  expect([judge(same, 1), judge(changed, 1)]).toEqual(['echo', 'echo']);
 });
 
 test.each([[['b']], [['a', 'b']]])('an answer with the arguments %j during a delivery is no echo', (data) => {

@@ -133,12 +133,8 @@ describe('an emitter', () => {
     await ann.run('again', again);
   });
 
-  test('with `marks` gets a warning that names `events`', async () => {
-    const [ann] = (await row(1)).nodes;
-    const app = await ann.run('room', withGossip(new EventEmitter() as never, { marks: defineMarks({}) }));
-    const reasons: unknown[] = [];
-    app.events$.subscribe(({ name, reason }) => reasons.push([name, reason]));
-    expect(reasons).toEqual([['events-not-shared', expect.stringContaining('`events`')]]);
+  test('with `marks` is refused, with a remedy that names `events`', () => {
+    expect(() => withGossip(new EventEmitter() as never, { marks: defineMarks({}) })).toThrow('its `events`');
   });
 
   test('runs in `simulateApp`', async () => {
@@ -207,39 +203,37 @@ describe('a target that hands events back later', () => {
   }
 
   test.each<[string, HandBack, boolean | undefined]>([
-    ['as they are', (event) => event, undefined],
-    ['as copies with their id', (event) => ({ ...event }), undefined],
+    ['as they are', (event) => event, true],
+    ['as they are, and denies it', (event) => event, false],
     ['as copies, and says so', copied, true],
   ])('%s publishes none again', async (_, handBack, echoes) => {
     expect(await deliveries(() => late(handBack, echoes))).toEqual({ counts: [0, 2, 2], loops: [] });
   });
 
-  test('as an emitter publishes none again', async () => {
+  test('as an emitter loops for a while, and is reported', async () => {
     const asEmitter = ({ own, next }: ReturnType<typeof late>) => ({
       on: (name: string, listener: (data: unknown) => void) =>
         own.subscribe((one) => one.mark === name && listener(one.data)),
       emit: (mark: string, data: unknown) => next({ mark, data }),
     });
-    expect(await deliveries(() => late(copied), asEmitter)).toEqual({ counts: [0, 2, 2], loops: [] });
-  });
-
-  test('as bare copies loops a few times, and is reported', async () => {
-    const { counts, loops } = await deliveries(() => late(copied));
-    expect(counts[0]).toBeGreaterThan(0);
+    const { counts, loops } = await deliveries(() => late(copied), asEmitter);
     expect(Math.max(...counts)).toBeLessThanOrEqual(2 + 2 * MAX_REPEATS);
-    expect(loops[0]).toMatchObject({ method: 'chat', value: 'hi' });
+    expect(loops[0]).toMatchObject({ method: 'chat', value: 'hi', reason: expect.stringContaining('`echoes: true`') });
   });
 });
 
 test.each([
-  [undefined, MAX_REPEATS],
-  [false, 100],
-])('a socket handler with `echoes: %s` can answer with an equal event %i times', async (echoes, times) => {
-  const { nodes, settle } = await row(2);
+  ['`on` and `emit`', MAX_REPEATS],
+  ['`echoes: false`', 100],
+])('a socket with %s can answer with an equal event %i times', async (form, times) => {
+  const { people, nodes, settle } = await row(2);
   const [ann, own] = [await room(nodes[0]), new Subject<MarkedData>()];
-  await share(nodes[1], { subscribe: (send: never) => own.subscribe(send), next: () => undefined, echoes });
+  const on = (name: string, listener: (data: unknown) => void) =>
+    own.subscribe(({ mark, data }) => mark === name && listener(data));
+  const adapter = { subscribe: (send: never) => own.subscribe(send), next() {}, echoes: false };
+  await share(nodes[1], form.includes('emit') ? { on, emit() {} } : adapter);
   for (let time = 0; time < times; time += 1) ann.emitter.emit('chat', 'ok');
-  await settle();
+  await people.pass(500);
   for (let time = 0; time < times; time += 1) own.next({ mark: 'chat', data: 'ok' });
   await settle();
   expect(ann.got).toHaveLength(2 * times);
@@ -249,7 +243,10 @@ test('a promise of `next` that rejects is reported, and a signed event names its
   const { nodes, settle } = await row(2);
   const signed = { events: { chat: { schema: z.string(), signed: true } } };
   const next = ({ by }: { by: string }) => Promise.reject(new Error(by));
-  const [ann, bob] = [await room(nodes[0], signed), await share(nodes[1], { subscribe: () => 0, next }, signed)];
+  const [ann, bob] = [
+    await room(nodes[0], signed),
+    await share(nodes[1], { subscribe: () => 0, next, echoes: false }, signed),
+  ];
   ann.emitter.emit('chat', 'hi');
   await settle();
   expect(bob.reported('failed')).toMatchObject([{ error: { cause: { message: nodes[0].id } } }]);
@@ -259,6 +256,17 @@ test.each<[string, object, object]>([
   ['target', { lines: [] }, { events }],
   ['target', new (class Chat {})(), { events }],
   ['target', Object.create({ say() {} }) as object, { events }],
+  ['echoes', { subscribe() {}, next() {} }, { events }],
+  ['marks', new EventEmitter(), { marks: defineMarks({}) }],
+  ['marks', { say() {} }, { marks: defineMarks({}) }],
+  [
+    'marks',
+    new (class Chat {
+      say() {}
+    })(),
+    { marks: defineMarks({}) },
+  ],
+  ['marks', new (class extends Map {})(), { marks: defineMarks({}) }],
   ['events', new EventEmitter(), { events: {} }],
   ['events', new EventEmitter(), { events: ['chat'] }],
   ['events.chat', new EventEmitter(), { events: { chat: 'string' } }],

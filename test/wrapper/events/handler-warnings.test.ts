@@ -5,7 +5,8 @@ import { describe, expect, test } from '@jest/globals';
 import { handlers } from '../../../src/index.ts';
 import { row, share } from './rooms.ts';
 
-const WARNINGS = ['nested-call', 'echo-loop', 'may-bypass', 'rejected-call-shared'];
+const WARNINGS = ['nested-call', 'echo-loop', 'may-bypass'];
+const atOnce = (name: string) => ({ send: name, receive: name, ifResolved: false });
 
 /** Ann and Bob, who each share an object. */
 async function two<T extends object>(make: () => T, methods: Record<string, unknown>) {
@@ -44,7 +45,7 @@ describe('a shared method that calls another', () => {
   }
 
   test.each(['direct', 'indirect', 'later'] as const)('is reported once, and still shared: %s', async (name) => {
-    const { settle, ann, bob, warnings } = await two(() => new Scores(), { add: 'add', bonus: name });
+    const { settle, ann, bob, warnings } = await two(() => new Scores(), { add: 'add', bonus: atOnce(name) });
     for (const points of [1, 10]) await ann[name](points);
     await settle();
     expect([warnings(), bob.total]).toEqual([[`nested-call ${name}`], 22]);
@@ -63,7 +64,7 @@ describe('a shared method that calls another', () => {
   test('is not the user’s own call while a handler waits', async () => {
     let end = (): void => undefined;
     const make = () => ({ add(_: number) {}, slow: (_: number) => new Promise<void>((done) => (end = done)) });
-    const { settle, ann, bob, warnings } = await two(make, { add: 'add', slow: 'slow' });
+    const { settle, ann, bob, warnings } = await two(make, { add: 'add', slow: atOnce('slow') });
     void ann.slow(1);
     await settle();
     bob.add(1);
@@ -103,7 +104,7 @@ describe('a handler that broadcasts what it received', () => {
   });
 
   test.each(['onMessage', 'broadcast'])('broadcasts once at each node if `%s` alone is shared', async (line) => {
-    const { settle, ann, bob, warnings } = await two(() => new Server(), { line });
+    const { settle, ann, bob, warnings } = await two(() => new Server(), { line: atOnce(line) });
     await ann.onMessage(0);
     await settle();
     expect([warnings(), ann.sent, bob.sent]).toEqual([[], [1], [1]]);
@@ -162,14 +163,27 @@ describe('an asynchronous method that refuses a call', () => {
   }
 
   test.each([
-    [false, ['rejected-call-shared enter'], [1, 2, 7]],
-    [true, [], [7]],
-  ])('with `ifResolved: %s` gives the warnings %j, and shares %j', async (ifResolved, expected, shared) => {
+    [false, [1, 2, 7]],
+    [true, [7]],
+  ])('with `ifResolved: %s` shares %j', async (ifResolved, shared) => {
     const route = { send: 'enter', receive: 'onEnter', ifResolved };
     const { settle, ann, bob, warnings } = await two(() => new Door(), { enter: route });
     for (const code of [1, 2]) await expect(bob.enter(code)).rejects.toThrow('wrong code');
     expect(await bob.enter(7)).toBe('welcome');
     await settle();
-    expect([warnings(), ann.entered]).toEqual([expected, shared]);
+    expect([warnings(), ann.entered]).toEqual([[], shared]);
+  });
+
+  test.each(['enter', { send: 'enter' }])('without `ifResolved` is refused at the start: %j', (enter) => {
+    const refusal = { code: 'HEARSAY_BAD_CONFIG', field: 'methods.enter.ifResolved' };
+    expect(() => handlers(new Door(), { enter } as never)).toThrow(expect.objectContaining(refusal));
+  });
+
+  test('that is not `async` is refused at its first call, which is not shared', async () => {
+    const make = () => Object.assign(new Door(), { knock: (_: number) => Promise.resolve() });
+    const { settle, ann, bob } = await two(make, { enter: { send: 'knock', receive: 'onEnter' } });
+    expect(() => bob.knock(1)).toThrow('ifResolved: true');
+    await settle();
+    expect(ann.entered).toEqual([]);
   });
 });

@@ -177,7 +177,7 @@ test('in a group, each event of a stored backlog that fails is handed back', asy
     if ((left -= 1) === 0) done();
     return Promise.reject(new Error('down'));
   };
-  const bob = await share(nodes[1], { subscribe() {}, next, waits: true }, {}, joined);
+  const bob = await share(nodes[1], { subscribe() {}, next, waits: true, echoes: false }, {}, joined);
   await tried;
   await settle();
   expect(bob.reported('failed')).toHaveLength(2 * MAX_START_EVENTS);

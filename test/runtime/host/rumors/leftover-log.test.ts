@@ -10,7 +10,12 @@ const LARGE = 'large'.padEnd(5_000);
 async function start(network: TestNetwork, remains: Remains, options: object = {}, handle?: () => Promise<void>) {
   const node = await network.node(remains.listen.slice('memory://'.length), {}, remains);
   const [heard, events]: [string[], AgentEvent[]] = [[], []];
-  const port = { subscribe() {}, next: ({ data }: { data: string }) => (heard.push(data), handle?.()), waits: true };
+  const port = {
+    subscribe() {},
+    next: ({ data }: { data: string }) => (heard.push(data), handle?.()),
+    waits: true,
+    echoes: false,
+  };
   const app = await node.run('chat', withGossip(port, { events: { line: z.string() }, ...options }));
   app.events$.subscribe((event) => events.push(event));
   /** Returns all that this node has heard, once a further line of the other has come. */

@@ -64,13 +64,6 @@ export const INTAKE_BOUNDS = {
     ...OF_TARGETS,
     values: [0],
     load: [{ do: 'meet', by: 'Ann' }, { do: 'visit', by: 'Bob' }, BOB_ONLINE, ...QUOTE],
-    gauge: [ECHO_GUARD, 'this.#repeats.set(key, { count, atMs: nowMs })', '!this.#hasKept && count > MAX_REPEATS'],
-  },
-  MAX_REPEATS_IF_KEPT: {
-    ...OF_TARGETS,
-    values: [0],
-    // The port hands no item back.
-    load: [BOB_ONLINE, { do: 'post', by: 'Ann', stays: true }, ...QUOTE],
-    gauge: [ECHO_GUARD, 'this.#hasKept ? MAX_REPEATS_IF_KEPT : MAX_REPEATS', 'this.#hasKept && count > value'],
+    gauge: [ECHO_GUARD, 'this.#repeats.set(key, { count, atMs: nowMs })', 'count > MAX_REPEATS'],
   },
 } as const;
