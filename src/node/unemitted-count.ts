@@ -9,17 +9,20 @@ import type { Agent, Effect, Report } from '../base/agent.ts';
 import { laggedEvent } from '../base/loss-events.ts';
 import { traitsOf } from '../base/traits.ts';
 import type { Store } from '../store/store.ts';
-import { countDeliveries } from './received-backlog.ts';
+import { needsListener } from '../wrapper/inbox/inbox.ts';
 
 interface CountedApp {
   readonly name: string;
   report(report: Report): void;
 }
 
-/** A process emits in the task of its write. A store, a class and a group show their messages from a log. */
+/**
+ * A process emits in the task of its write, and an app without a handler before it. A store, a class and a group show
+ * their messages from a log.
+ */
 export function needsUnemittedCount(agent: Agent): boolean {
   const isStored = agent.onRumor !== undefined && agent.keepsRumors !== false;
-  return !hasDurableStorage && isStored && traitsOf(agent).wrapped === undefined;
+  return !hasDurableStorage && isStored && traitsOf(agent).wrapped === undefined && !traitsOf(agent).isHandlerless;
 }
 
 export class UnemittedCount {
@@ -70,4 +73,11 @@ export class UnemittedCount {
   #save(): void {
     this.#store.writeMeta(this.#key, Buffer.from(this.#saved > 0 ? `${this.#saved}` : ''));
   }
+}
+
+function countDeliveries(effects: readonly Effect[]): number {
+  let count = 0;
+  for (const one of effects)
+    if (one.type === 'report' && one.report.type === 'received' && needsListener(one.report.rumor)) count += 1;
+  return count;
 }

@@ -33,14 +33,14 @@ async function runScript(waitMs: number) {
   return { code: (await script.ended).code, errors: script.errors };
 }
 
-test("the script's message arrives, and the messages that wait for the reader stay with their sender", async () => {
+test("the script's message arrives, and the messages that wait for the reader stay on its disk", async () => {
   const [ann, reader] = [await start('ann'), await start('data')];
   await befriend(ann.node, reader.node);
   await reader.node.close();
   await ann.app.publish('news', 'for the reader');
   const arrived = next(ann.app.received$);
   expect(await runScript(600_000)).toEqual({ code: 0, errors: '' });
-  expect([(await arrived).data, ann.app.status.unconfirmed]).toEqual(['The backup is done.', 1]);
+  expect((await arrived).data).toBe('The backup is done.');
   const { app } = await start('data');
   expect((await next(app.received$)).data).toBe('for the reader');
 });

@@ -31,6 +31,7 @@ import {
 } from '../../marks/reserved-paths.ts';
 import { copyData, dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
+import { noteSchemaInput } from '../../marks/schema-inputs.ts';
 import { validate } from '../../marks/schema-validation.ts';
 import { innerBowl } from '../../wrapper/effects/wrapped-agent-context.ts';
 import { handledAs, mapEffects, type Transform } from '../../wrapper/effects/transform-handler-effects.ts';
@@ -161,6 +162,7 @@ export class GroupAgentRunner implements GroupRun {
     const checked = rule && validate(rule.schema, copyData(message.data));
     if (checked?.ok !== true)
       return event({ name: 'invalid-data', peer: by, method: mark, reason: checked?.reason ?? 'unknown-mark' });
+    noteSchemaInput(checked.value, message.data);
     const rumor = { id: this.#view.idOf(message), mark, data: checked.value, by, person: by };
     const fact = { type: 'fact', ...rumor } as const;
     const onMessage = this.#inner[ON_MESSAGE];

@@ -38,7 +38,7 @@ export class InGroupAppHost {
   #isPumping = false;
   /** If set, tasks queue one by one, so that a close waits for no handler but the running one. */
   #awaitsDeliveries = false;
-  /** Such an agent is closing. The messages of the remaining tasks come again at its next start. */
+  /** Such an agent is closing, or `incoming` has ended. The remaining tasks' messages come at its next start. */
   isSuspended = false;
   /** The person of each authoring device at the last check, to detect when one changes. */
   #people = new Map<PeerId, PeerId>();
@@ -67,7 +67,7 @@ export class InGroupAppHost {
     const beginRun: BeginRun<CheckedObject> = (wrapped) => this.#begin(wrapped, started!);
     let host: WrapperHost | undefined;
     const there = (bowl: Bowl): HostedBowl => {
-      host ??= { ...hostOf(bowl), beginRun };
+      host ??= { ...hostOf(bowl), beginRun, suspendDeliveries: () => void (this.isSuspended = true) };
       // In place, since each event has its own bowl, and a copy takes as long as a small handler.
       return Object.assign(bowl, { agent: view.app, sign: signAsApp, group, host });
     };
@@ -89,7 +89,7 @@ export class InGroupAppHost {
       onWatch: (path, bowl) => agent.onWatch?.(path, there(bowl)),
       onLeave: (path, bowl) => agent.onLeave?.(path, there(bowl)),
       onAgent: (wire, sign, bowl) => {
-        if (wire === CLOSING_WIRE) this.isSuspended = this.#awaitsDeliveries;
+        if (wire === CLOSING_WIRE) this.isSuspended ||= this.#awaitsDeliveries;
         return (wire === TASK_WIRE || wire === SENDING_WIRE) && sign.type === 'fact' && typeof sign.data === 'function'
           ? (sign.data as Task)(there(bowl))
           : agent.onAgent?.(wire, sign, there(bowl));

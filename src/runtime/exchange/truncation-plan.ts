@@ -74,7 +74,7 @@ export class TruncationPlan {
   }
 
   get waitsForApp(): boolean {
-    return this.#exchange.handed < this.#lastUnhandled;
+    return this.#exchange.handed < this.#lastUnhandled && !this.#exchange.isAppIdle;
   }
 
   /** Whether it would drop an own rumor of which nobody has a copy. */

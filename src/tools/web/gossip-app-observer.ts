@@ -6,7 +6,7 @@ import { Subscription, type Observable } from 'rxjs';
 import type { Rumor } from '../../base/agent.ts';
 import type { Trace } from '../../base/delivery-trace-types.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { liveOf } from '../../node/received-backlog.ts';
+import { liveOf } from '../../node/received-readers.ts';
 import type { GossipApp } from '../../node/running-app.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedGossipMessages } from './saved-gossip-messages.ts';

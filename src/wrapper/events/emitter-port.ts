@@ -18,7 +18,7 @@ interface Delivery {
 }
 
 export class EmitterPort implements Port {
-  readonly echoes = true;
+  readonly echoes = undefined;
   readonly isPassive = true;
   readonly #emitter: AnyEmitter;
   readonly #events: Events;
@@ -77,6 +77,9 @@ export class EmitterPort implements Port {
 
   isUnheard(mark: Mark): boolean {
     const emitter = this.#emitter;
+    // mitt has no method for this.
+    if (isMitt(emitter))
+      return [mark, '*'].every((name) => emitter.all.get(name)?.every((one) => one === this.#ours.get(mark)) ?? true);
     const count = this.#ask('listenerCount', mark);
     if (count !== 0 && count !== 1) return false;
     // Another class's `emit` may reach more than the listeners, as that of a socket does.
@@ -133,6 +136,13 @@ export class EmitterPort implements Port {
 function isPattern({ wildcard, delimiter, all }: AnyEmitter, mark: Mark): boolean {
   if (wildcard !== true) return mark === '*' && all instanceof Map;
   return mark.split(String(delimiter)).some((part) => part === '*' || part === '**');
+}
+
+/** Exactly what `mitt()` returns. With any further member, `emit` may reach more than the listeners in `all`. */
+function isMitt(
+  emitter: AnyEmitter,
+): emitter is AnyEmitter & { readonly all: ReadonlyMap<string, readonly unknown[]> } {
+  return emitter.all instanceof Map && Object.keys(emitter).join() === 'all,on,off,emit';
 }
 
 /** Emittery calls listeners with `{ name, data }` from version 2 on, which also gave its class the method `init`. */

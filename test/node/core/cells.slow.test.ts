@@ -444,7 +444,7 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
       await circle.pass(10_000);
       bob.listen();
       await circle.pass(2_000);
-      expect([bob.heard, bob.counted('unheard'), bob.counted('lagged')]).toEqual([lines(3).slice(1), 1, 1]);
+      expect([bob.heard, bob.counted('unheard'), bob.counted('lagged')]).toEqual([['unheard', ...lines(3)], 0, 0]);
     }
   },
 

@@ -63,7 +63,7 @@ describe('a message whose delivery could not be written', () => {
     expect(bob.named('operator-dropped')).toMatchObject([{ count: 1, value: [{ mark: 'line', data: 'line 0' }] }]);
   });
 
-  test('reaches `received$`, which emits only after the write', async () => {
+  test('reaches `received$` once', async () => {
     const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'bare' } });
     // The first write has the message, and the second its delivery.
     const { writes } = bob.disk;

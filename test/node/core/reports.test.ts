@@ -4,7 +4,7 @@ import { catchError, concatMap, filter, map, of, pipe, retry, take } from 'rxjs'
 import * as z from 'zod';
 import { sentenceOf } from '../../../src/node/problems/sentences.ts';
 import type { Message, Operator } from '../../../src/wrapper/intercept/operator-types.ts';
-import { circleOf, lines, printed, type Disk, type Person, type Scene } from './circle.ts';
+import { circleOf, lines, printed, type Scene } from './circle.ts';
 
 const SHORT = { schema: z.string().max(5) };
 
@@ -43,88 +43,6 @@ test('a message that `accept` could not judge is reported as not forwarded, also
   await bob.start({ marks, handle: undefined });
   await circle.pass(30_000);
   expect([bob.heard, cat.heard, bob.told('dropped')]).toEqual([['first', 'tea?'], ['first'], ['not-forwarded 1']]);
-});
-
-describe('an app of `{}` gets `unheard`, and prints nothing', () => {
-  const DEAF = { all: { form: 'bare' as const }, bob: { listens: false } };
-
-  test('if it closes without having read `received$`', async () => {
-    const { circle, ann, bob }: Scene = await circleOf('ann-bob', DEAF);
-    await bob.close();
-    await ann.say(lines(10));
-    await bob.start();
-    await circle.pass(5_000);
-    await bob.close();
-    expect([bob.told('unheard'), printed]).toEqual([['10'], []]);
-  });
-
-  test('for the 1st, 2nd and 4th message that comes after the backlog has ended, and for none that it reads', async () => {
-    const { circle, ann, bob }: Scene = await circleOf('ann-bob', DEAF);
-    await ann.say(lines(5));
-    await circle.pass(2_000);
-    bob.listen();
-    await ann.say(lines(5, 'later'));
-    await circle.pass(2_000);
-    expect([bob.told('unheard'), bob.heard, printed]).toEqual([['1', '2', '4'], lines(5, 'later'), []]);
-  });
-});
-
-describe('an app of `{}` that is killed before it has read `received$`', () => {
-  async function restartedAfter(end: (bob: Person) => Promise<void>): Promise<readonly string[]> {
-    const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'bare' }, bob: { listens: false } });
-    await bob.close();
-    await ann.say(lines(3));
-    await bob.start();
-    await circle.pass(5_000);
-    await end(bob);
-    for (let starts = 0; starts < 2; starts += 1) {
-      await bob.start();
-      await bob.close();
-    }
-    return bob.told('lagged');
-  }
-
-  test('gets `lagged` at its next start, and only then', async () => {
-    expect(await restartedAfter((bob) => bob.kill())).toEqual(['crash-before-listener 3']);
-  });
-
-  test('counts a message in the write of its delivery', async () => {
-    const { circle, ann, bob }: Scene = await circleOf('ann-bob', { all: { form: 'bare' }, bob: { listens: false } });
-    await bob.close();
-    await bob.start();
-    await circle.pass(1_000);
-    const { disk } = bob;
-    const states: Promise<Disk>[] = [];
-    disk.beforeWrite = () => states[states.push(disk.copy()) - 1];
-    await ann.say('unread');
-    await circle.pass(5_000);
-    // The first state is from before the acknowledgement, which Ann has by now.
-    const afterEachWrite = await Promise.all([...states.slice(1), disk.copy()]);
-    await bob.close();
-    const outcomes = [];
-    for (const state of afterEachWrite) {
-      bob.disk = state;
-      bob.heard.length = bob.events.length = 0;
-      await bob.start({ listens: true });
-      await circle.pass(5_000);
-      outcomes.push([...bob.heard, ...bob.told('lagged')].join());
-      await bob.close();
-    }
-    expect([...new Set(outcomes)]).toEqual(['unread', 'crash-before-listener 1']);
-  });
-
-  test('gets none after a close', async () => {
-    expect(await restartedAfter((bob) => bob.close())).toEqual([]);
-  });
-
-  test('gets none for the messages that it has read', async () => {
-    const readAndKill = async (bob: Person): Promise<void> => {
-      bob.listen();
-      await bob.say('thanks');
-      await bob.kill();
-    };
-    expect(await restartedAfter(readAndKill)).toEqual([]);
-  });
 });
 
 test('a close hands back the delayed messages that wait behind a slow agent', async () => {

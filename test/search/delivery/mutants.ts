@@ -231,7 +231,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'unread-goes-silently': {
     fault: 'Nobody counts the messages that were dropped while they waited for a listener.',
-    changes: [['base/unread-buffer.ts', 'this.#port.report(laggedEvent(this.#port.kind, { count }))', NOTHING]],
+    changes: [['wrapper/inbox/inbox.ts', 'this.#noteDrops(mark, dropped.length)', NOTHING]],
   },
   'topic-misses-silently': {
     fault: 'A topic drops unread messages without `Missed`.',
@@ -243,7 +243,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'echo-is-published': {
     fault: "A port's late echo is taken for the app's own event.",
-    changes: [['wrapper/events/echo-guard.ts', 'isFrom(one.event, event)', 'false']],
+    changes: [
+      ['wrapper/events/echo-guard.ts', 'one.isOpen || (event.id !== undefined && event.id === one.event.id)', 'false'],
+    ],
   },
   'link-ignores-readers': {
     fault: 'A link brings a line for one friend to every subscriber.',

@@ -8,9 +8,9 @@ declare const IDBObjectStore: { readonly prototype: { put(value: Uint8Array, key
 declare const arrived: Promise<unknown>;
 
 inChromium('a reload', () => {
-  test.each(['marks', 'handlers'] as const)('between the write and the emission counts, with %s', async (form) => {
+  test('between the write and the emission counts, beside a handler', async () => {
     const page = await openPage();
-    await start(page, form);
+    await start(page, 'handlers');
     const bob = await friendOf(page);
     // The page never hears that the write which saves the count has completed.
     await page.run(() => {
@@ -28,14 +28,14 @@ inChromium('a reload', () => {
     bob.chat.send('lost');
     await page.run(() => arrived.then(() => undefined));
     await page.reload();
-    await start(page, form);
+    await start(page, 'handlers');
     expect(await reportsOf(page)).toEqual([{ name: 'lagged', value: 'page-ended', count: 1 }]);
     expect(await page.run(() => printed)).toEqual([]);
   });
 
   test('of a quiet page reports nothing', async () => {
     const page = await openPage();
-    await start(page, 'marks');
+    await start(page, 'handlers');
     const bob = await friendOf(page);
     await page.run(() => {
       Object.assign(globalThis, { arrived: new Promise((heard) => app.received$.subscribe(heard)) });
@@ -44,7 +44,7 @@ inChromium('a reload', () => {
     // The answer is written after the count has been cleared.
     await page.run(() => arrived.then(() => app.publish('line', 'thanks')));
     await page.reload();
-    await start(page, 'marks');
+    await start(page, 'handlers');
     expect(await reportsOf(page)).toEqual([]);
   });
 });

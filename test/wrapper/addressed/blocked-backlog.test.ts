@@ -1,4 +1,4 @@
-/** A block covers the messages that wait for the first subscriber of `received$`. */
+/** A block covers the messages that wait for a subscriber of `received$`. */
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
@@ -8,11 +8,15 @@ async function withBacklog() {
   const { table, bot, ann, cat } = await Table.seated('link', (one) => (one.sharing = { hops: 1 }));
   const marks = defineMarks({ line: { schema: String, signed: true, repeat: true }, note: { ...NOTE, repeat: true } });
   await table.until(bot.app.close());
-  const app = await table.until(bot.node.run('chat', withGossip({}, { marks })));
-  app.events$.subscribe((event) => bot.events.push(event));
+  const run = async () => {
+    const app = await table.until(bot.node.run('chat', withGossip({}, { marks })));
+    app.events$.subscribe((event) => bot.events.push(event));
+    return app;
+  };
+  const app = await run();
   await table.after(ann.say('signed'), ann.whisper('unsigned', only(bot)), cat.say('of Cat'));
   await table.until(bot.node.pals.block(ann.id));
-  return { table, bot, app };
+  return { table, bot, app, run };
 }
 
 test('the subscriber gets only those of other friends, and an unsigned one is counted', async () => {
@@ -22,14 +26,11 @@ test('the subscriber gets only those of other friends, and an unsigned one is co
   expect([got, named(bot, 'missed')]).toMatchObject([['of Cat'], [{ count: 1 }]]);
 });
 
-test('a close without a subscriber counts the unsigned one, too', async () => {
-  const { table, bot, app } = await withBacklog();
+test('the same holds at the next start', async () => {
+  const { table, bot, app, run } = await withBacklog();
   await table.until(app.close());
-  expect(named(bot, 'missed')).toMatchObject([{ value: 'blocked', count: 1 }]);
-});
-
-test('`unheard` does not hand them to the app either', async () => {
-  const { table, bot, app } = await withBacklog();
-  await table.until(app.close());
-  expect(named(bot, 'unheard')).toMatchObject([{ count: 1, value: [{ data: 'of Cat' }] }]);
+  const got: unknown[] = [];
+  (await run()).received$.subscribe(({ data }) => got.push(data));
+  await table.pass(2_000);
+  expect([got, named(bot, 'missed')]).toMatchObject([['of Cat'], [{ value: 'blocked', count: 1 }]]);
 });

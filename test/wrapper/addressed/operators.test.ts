@@ -126,7 +126,7 @@ describe('a block drops a message that waits', () => {
     expect([ann.heard, ann.told('missed')]).toEqual([['of Bob'], ['blocked 1']]);
   });
 
-  test('for a listener, until the close', async () => {
+  test('for a listener, beyond a close', async () => {
     const { circle, ann, bob, cat } = await circleOf('ann-bob ann-cat', { ann: { form: 'emitter', listens: false } });
     await ann.close();
     await bob.say('of Bob');
@@ -134,10 +134,9 @@ describe('a block drops a message that waits', () => {
     await ann.start();
     await circle.pass(5_000);
     await circle.until(ann.node.pals.block(cat.id));
-    await circle.until(ann.app.close());
-    expect([ann.named('unheard'), ann.told('missed')]).toMatchObject([
-      [{ value: [{ data: 'of Bob' }] }],
-      ['blocked 1'],
-    ]);
+    await ann.close();
+    await ann.start({ listens: true });
+    await circle.pass(2_000);
+    expect([ann.heard, ann.told('missed')]).toEqual([['of Bob'], ['blocked 1']]);
   });
 });

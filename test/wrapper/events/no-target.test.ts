@@ -1,7 +1,7 @@
 /** `withGossip({}, { events })`: an app that uses only `publish` and `received$`. */
 import { expect, test } from '@jest/globals';
-import { map } from 'rxjs';
-import { BACKLOG_MS } from '../../../src/base/unread-buffer.ts';
+import { firstValueFrom, map } from 'rxjs';
+import { IDLE_MS } from '../../../src/wrapper/inbox/inbox.ts';
 import type { MarkedData } from '../../../src/index.ts';
 import { room, row, share } from './rooms.ts';
 
@@ -29,11 +29,11 @@ test('its first subscriber gets the events so far, after `incoming`, and none of
   expect([got, bob.reported('unknown-mark').length]).toEqual([['a!', 'b!'], 1]);
 });
 
-test('it reports an event that no subscriber reads', async () => {
+test('an event waits for a subscriber, however late that is', async () => {
   const { people, nodes, settle } = await row(2);
   const [ann, bob] = [await room(nodes[0]), await share(nodes[1], {})];
-  await people.pass(BACKLOG_MS + 1);
+  await people.pass(IDLE_MS + 1);
   ann.emitter.emit('chat', 'a');
   await settle();
-  expect(bob.reported('unheard')).toMatchObject([{ count: 1 }]);
+  expect([(await firstValueFrom(bob.app.received$)).data, bob.reported('unheard')]).toEqual(['a', []]);
 });

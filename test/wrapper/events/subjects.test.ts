@@ -1,4 +1,4 @@
-/** A plain Subject drops what nobody observes, so hearsay holds or hands back such events, as for an emitter. */
+/** A plain Subject drops what nobody observes, so hearsay keeps such events, as for an emitter. */
 import { expect, test } from '@jest/globals';
 import { ReplaySubject, Subject } from 'rxjs';
 import * as z from 'zod';
@@ -20,7 +20,12 @@ async function helloTo(bus: Subject<{ mark: string; data: string }>, prepare = (
     await people.until(bob.app.close());
     return bob.reported('unheard').flatMap(({ value }) => (value as { data: string }[]).map(({ data }) => data));
   };
-  return { got, subscribe, handedBack };
+  const atNextStart = async (): Promise<unknown[]> => {
+    const next = await room(nodes[1]);
+    await settle();
+    return next.got;
+  };
+  return { got, subscribe, handedBack, atNextStart };
 }
 
 test('the first subscriber of a Subject that two apps share gets the events that came before it', async () => {
@@ -29,11 +34,11 @@ test('the first subscriber of a Subject that two apps share gets the events that
   expect([await handedBack(), got]).toEqual([[], ['hello']]);
 });
 
-test('an event for a Subject that has failed is handed back', async () => {
+test('an event for a Subject that has failed waits for the next start', async () => {
   const bus = new Subject<{ mark: string; data: string }>();
   bus.subscribe({ error: () => undefined });
-  const { handedBack } = await helloTo(bus, () => bus.error(new Error('a fault of the app')));
-  expect(await handedBack()).toEqual(['hello']);
+  const { handedBack, atNextStart } = await helloTo(bus, () => bus.error(new Error('a fault of the app')));
+  expect([await handedBack(), await atNextStart()]).toEqual([[], ['hello']]);
 });
 
 test('a ReplaySubject gets each event at once, since it keeps them itself', async () => {

@@ -7,7 +7,6 @@ import eventemitter2 from 'eventemitter2';
 import { EventEmitter as EventEmitter3 } from 'eventemitter3';
 import { delayWhen, finalize, NEVER, pipe, Subject } from 'rxjs';
 import * as z from 'zod';
-import { BACKLOG_MS } from '../../../src/base/unread-buffer.ts';
 import { withGossip } from '../../../src/index.ts';
 import { room, row, share } from './rooms.ts';
 
@@ -66,20 +65,34 @@ describe('a held backlog', () => {
     expect(got.join('')).toBe(what === 'a close' ? 'abc' : 'abcd');
   });
 
-  test('serves a loop around `once`, after which nothing is held', async () => {
+  test('serves a loop around `once`, also with an event that comes between two turns', async () => {
     const emitter = new EventEmitter();
     const { people, settle, ann, bob, got } = await afterBacklog(emitter);
     while (got.length < 3) got.push(await people.until(once(emitter, 'chat')));
     await ann.app.publish('chat', 'd');
     await settle();
-    expect([got.join(''), bob.reported('unheard')]).toMatchObject(['abc', [{ count: 1, value: [{ data: 'd' }] }]]);
+    got.push(await people.until(once(emitter, 'chat')));
+    expect([got.join(''), bob.reported('unheard')]).toEqual(['abcd', []]);
   });
 
-  test.each(['its time', 'a close'])('is handed back after %s', async (what) => {
-    const { people, bob } = await afterBacklog(new EventEmitter());
-    await (what === 'a close' ? people.until(bob.app.close()) : people.pass(BACKLOG_MS));
-    const value = ['a', 'b', 'c'].map((data) => ({ data }));
-    expect(bob.reported('unheard')).toMatchObject([{ method: 'chat', count: 3, value }]);
+  test('waits for a listener that comes after an hour', async () => {
+    const emitter = new EventEmitter();
+    const { people, got } = await afterBacklog(emitter);
+    await people.pass(3_600_000);
+    emitter.on('chat', (text) => got.push(text));
+    await people.pass(5_000);
+    expect(got).toEqual(['a', 'b', 'c']);
+  });
+
+  test('waits in an emitter of the shape of mitt, which cannot count its listeners', async () => {
+    type Listener = (data: unknown) => unknown;
+    const all = new Map<string, Listener[]>();
+    const on = (name: string, listener: Listener) => void all.set(name, [...(all.get(name) ?? []), listener]);
+    const emit = (name: string, data: unknown) => all.get(name)?.forEach((listener) => listener(data));
+    const { settle, ann, got } = await afterBacklog({ all, on, off() {}, emit });
+    on('chat', (text) => got.push(text));
+    await settle();
+    expect([got, ann.got]).toEqual([['a', 'b', 'c'], []]);
   });
 
   test('loses the events of somebody who is blocked meanwhile', async () => {
@@ -164,7 +177,7 @@ test.each<[string, unknown, object, number]>([
   ],
 ])('a node closes in spite of %s', async (_, end, options, failures) => {
   const { people, nodes } = await row(1);
-  const { app, reported } = await share(nodes[0], { subscribe: () => end, next() {} }, options);
+  const { app, reported } = await share(nodes[0], { subscribe: () => end, next() {}, echoes: false }, options);
   await app.publish('chat', 'hi');
   await people.until(nodes[0].close());
   expect(reported('failed')).toHaveLength(failures);
@@ -189,6 +202,17 @@ test.each([undefined, pipe()])('a Subject’s `hops` limits its event (%#)', asy
   for (const hops of [0, 1, 2]) subject.next({ mark: 'chat', data: `${hops}`, hops });
   await settle();
   expect([bob.got, cat.got]).toEqual([['1', '2'], ['2']]);
+});
+
+test('a Subject’s event with a field that would be ignored is refused, and a spread of a received one is not', async () => {
+  const { nodes, settle } = await row(2);
+  const [subject, bob] = [new Subject(), await room(nodes[1])];
+  const { reported } = await share(nodes[0], subject);
+  subject.next({ mark: 'chat', data: 'secret', to: [{ person: nodes[0].id }] });
+  subject.next({ mark: 'chat', data: 'answer', id: 'of the question', src: nodes[1].id, to: undefined });
+  await settle();
+  const error = { code: 'HEARSAY_BAD_DATA', field: 'room.chat.to' };
+  expect([bob.got, reported('failed')]).toMatchObject([['answer'], [{ error, value: [{ data: 'secret' }] }]]);
 });
 
 test('an Error travels as the fields of its schema, and is reported where it has no listener', async () => {

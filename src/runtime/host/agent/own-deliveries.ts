@@ -1,6 +1,6 @@
 /** Queues the deliveries that an agent makes to itself, as from the quarantine. A suspect one passes the guard. */
 import type { Effect } from '../../../base/agent.ts';
-import { poisonEvent } from '../rumors/crash-loop-guard.ts';
+import { poisonEvent } from '../../../base/loss-events.ts';
 import type { DiskGate } from '../state/disk-gate.ts';
 import type { AgentInput } from './event.ts';
 import type { RunnerPort } from './runner-port.ts';

@@ -1,5 +1,5 @@
 /** The excuses that only the core's apps need, since those filter, refuse, wait and read streams. */
-import { isSigned, setupOf } from '../tables/core.ts';
+import { isSigned } from '../tables/core.ts';
 import { wasDurable } from './core-reach.ts';
 import type { Excuse } from './excuses.ts';
 import type { Duty } from './gaps.ts';
@@ -52,7 +52,7 @@ export const CORE_EXCUSES = {
     class: 'limit',
     isCore: true,
     isTold: true,
-    manual: '`unheard`, or `lagged` if too many wait for a late listener.',
+    manual: 'If too many wait, `unheard` or `lagged`.',
     applies({ reader, message, counted }) {
       const reports = reportsOn(message, reader, ['unheard']);
       // Once nothing is held, the event comes at the 1st, 2nd, 4th and so on, and stands for those up to the next.
@@ -66,14 +66,6 @@ export const CORE_EXCUSES = {
     isCore: true,
     manual: 'A crash then loses the message without an event.',
     applies: ({ reader, message }) => reader.crashes.some(({ delayed }) => delayed.includes(message)),
-  },
-  'killed-before-emission': {
-    class: 'inherent',
-    isCore: true,
-    manual: 'A crash between that write and the emission loses the message',
-    applies: ({ ledger, reader, message }) =>
-      setupOf(ledger.settings, reader.person).form === 'stream' &&
-      reader.crashes.some(({ tick, isAtWrite }) => isAtWrite && tick > (message.holders.get(reader) ?? Infinity)),
   },
   'held-refused': {
     class: 'limit',

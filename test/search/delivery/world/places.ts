@@ -35,7 +35,7 @@ export function noteCells({ id, core, phone, world }: Device, column: Column): v
     "a received message in The runner's queue": places.isHandling,
     'a received message in `incoming`': machine.time.nowMs < core.waitsUntilMs.incoming,
     'a received message in An open Observable': places.observables > 0,
-    'a received message in The buffer for a late listener': saved.has('hearsay/held-events'),
+    'a received message in The buffer for a late listener': keys.some((key) => key.startsWith('/~/inbox/message/')),
     'a received message in Proxy passing': held.some((by) => by !== phone),
     'a received message in The quarantine': keys.some((key) => QUARANTINE_KEYS.subjectOf(key) !== undefined),
     "an own message in The runner's queue": places.hasPublication,

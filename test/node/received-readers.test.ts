@@ -1,9 +1,8 @@
-/** The messages that wait for the first subscriber of `received$`. */
+/** The messages that wait for a subscriber of `received$`. */
 import { describe, expect, test } from '@jest/globals';
 import { firstValueFrom, switchMap, take, tap, type Observable } from 'rxjs';
 import { defineMarks, withGossip, type Agent, type HearsayNode } from '../../src/index.ts';
-import { BACKLOG_MS } from '../../src/base/unread-buffer.ts';
-import { liveOf } from '../../src/node/received-backlog.ts';
+import { liveOf } from '../../src/node/received-readers.ts';
 import { befriend } from '../support/nodes.ts';
 import { row } from '../wrapper/events/rooms.ts';
 import { eventsOf } from '../extensions/replicas/object/shared.ts';
@@ -26,7 +25,7 @@ describe('`received$` without `onAgent`', () => {
     const [ann, app] = [await run(nodes[0]), await run(bob, {}, agent)];
     for (const text of ['a', 'b', 'c']) await ann.publish('note', text);
     await settle();
-    return { people, app };
+    return { people, bob, app };
   }
 
   test('gives the first subscriber what came before, although a logger listens', async () => {
@@ -54,23 +53,32 @@ describe('`received$` without `onAgent`', () => {
     expect(collect(app.received$.pipe(tap(() => app.received$.subscribe())))).toEqual(['a', 'b', 'c']);
   });
 
-  test('hands the rest back if its subscriber closes the app', async () => {
-    const { app } = await afterThree();
-    const unheard = eventsOf(app, 'unheard');
-    app.received$.pipe(take(1)).subscribe(() => void app.close());
-    expect(unheard).toMatchObject([{ count: 2, value: [{ data: 'b' }, { data: 'c' }] }]);
+  test('keeps the rest for the next start if its subscriber closes the app', async () => {
+    const { people, bob, app } = await afterThree();
+    await people.until(firstValueFrom(app.received$.pipe(tap(() => void app.close()))));
+    await people.until(app.close());
+    const got = collect((await run(bob)).received$);
+    await people.pass(2_000);
+    expect(got).toEqual(['b', 'c']);
   });
 
-  test('drops the oldest past its limit, and says so', async () => {
-    const { app } = await afterThree({ limits: { maxUnread: 2 } });
-    const lagged = eventsOf(app, 'lagged');
-    expect([collect(app.received$), lagged]).toMatchObject([['b', 'c'], [{ count: 1 }]]);
+  test('leaves in the log what exceeds its limit', async () => {
+    const { people, app } = await afterThree({ limits: { maxUnread: 2 } });
+    const [lagged, got] = [eventsOf(app, 'lagged'), collect(app.received$)];
+    expect(got).toEqual(['a', 'b']);
+    await people.pass(100);
+    expect([got, lagged]).toEqual([['a', 'b', 'c'], []]);
   });
 
-  test('holds nothing after 30 s, or for an agent that has `onAgent`', async () => {
-    const [late, handled] = [await afterThree(), await afterThree({}, { onAgent: () => undefined })];
-    await late.people.pass(BACKLOG_MS);
-    expect([collect(late.app.received$), collect(handled.app.received$)]).toEqual([[], []]);
+  test('goes on past its limit for a page that shows the app', async () => {
+    const { people, app } = await afterThree({ limits: { maxUnread: 2 } });
+    const shown = collect(liveOf(app.received$));
+    await people.pass(100);
+    expect(shown).toEqual(['c']);
+  });
+
+  test('holds nothing for an agent that has `onAgent`', async () => {
+    expect(collect((await afterThree({}, { onAgent: () => undefined })).app.received$)).toEqual([]);
   });
 
   test('in a group gives what the start has delivered', async () => {

@@ -1,0 +1,83 @@
+/** The saved form of a message that waits in the inbox. */
+import { save, type Effect, type Mark, type Rumor } from '../../base/agent.ts';
+import { ruleOf, type MarkCodec } from '../../marks/define-marks.ts';
+import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { schemaInputOf } from '../../marks/schema-inputs.ts';
+import { validate } from '../../marks/schema-validation.ts';
+import { UNKNOWN_SENDER } from '../inner-agent.ts';
+
+/** Outside `/~/gossip/`, which an app in a group does not see. The rest of a key is the message's number. */
+const PREFIX = '/~/inbox/message/';
+
+/**
+ * `data`: `bytes` encode the data, which are `undefined` without them. `input`: they encode the input of the schema,
+ * whose output is not plain. `lost`: `incoming` has made data that are not plain, so only a report is possible.
+ */
+interface Content {
+  readonly form: 'data' | 'input' | 'lost';
+  readonly bytes?: Uint8Array;
+}
+
+type SavedMessage = Omit<Rumor, 'data'> & Content;
+
+export interface Restored {
+  readonly number: number;
+  /** `undefined` if its data were not saved, or if the app's schema no longer accepts them. */
+  readonly message: Rumor | undefined;
+}
+
+export function keyOf(number: number): string {
+  return `${PREFIX}${number}`;
+}
+
+/** @param isDiscreet under `pass`, the disk names no sender */
+export function saveMessage(
+  number: number,
+  { id, mark, data, hops, src, by, person }: Rumor,
+  isDiscreet: boolean,
+): { readonly effect: Effect; readonly isWhole: boolean } {
+  const content = contentOf(data);
+  const saved = { id, mark, hops, src: isDiscreet ? UNKNOWN_SENDER : src, by, person, ...content };
+  return { effect: save(keyOf(number), saved), isWhole: content.form !== 'lost' };
+}
+
+/** Oldest first. */
+export function restoreMessages(saved: ReadonlyMap<string, unknown>, marks: MarkCodec): readonly Restored[] {
+  return [...saved.keys()]
+    .filter((key) => key.startsWith(PREFIX))
+    .map((key) => {
+      const { form, bytes, ...fields } = saved.get(key) as SavedMessage;
+      const found = form === 'input' ? parsed(marks, fields.mark, dataIn(bytes)) : { data: dataIn(bytes) };
+      const message = form === 'lost' ? undefined : found && { ...fields, ...found };
+      return { number: Number(key.slice(PREFIX.length)), message };
+    })
+    .sort((one, other) => one.number - other.number);
+}
+
+function contentOf(data: unknown): Content {
+  if (data === undefined) return { form: 'data' };
+  const bytes = encoded(data);
+  if (bytes !== undefined) return { form: 'data', bytes };
+  const input = encoded(schemaInputOf(data));
+  return input === undefined ? { form: 'lost' } : { form: 'input', bytes: input };
+}
+
+function encoded(value: unknown): Uint8Array | undefined {
+  try {
+    return encodePayload(value);
+  } catch {
+    // The value is not plain, or too large.
+    return undefined;
+  }
+}
+
+function parsed(marks: MarkCodec, mark: Mark, input: unknown): { readonly data: unknown } | undefined {
+  const schema = ruleOf(marks, mark)?.schema;
+  try {
+    const checked = schema && validate(schema, input);
+    return checked?.ok === true ? { data: checked.value } : undefined;
+  } catch {
+    // The schema has become asynchronous, which each new message reports.
+    return undefined;
+  }
+}
