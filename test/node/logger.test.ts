@@ -94,7 +94,7 @@ describe('logging', () => {
     const write = (level: string) => (_fields: LogFields, text: string) => void written.push(`${level} ${text}`);
     const logger: Logger = { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') };
     const rumor$ = of({ mark: 'line', hops: 1, src: 'ann' as PeerId } as Rumor);
-    const app = { name: 'talk', events$: EMPTY, published$: rumor$, received$: rumor$, relayed$: rumor$ };
+    const app = { name: 'talk', events$: EMPTY, published$: rumor$, delivered$: rumor$, relayed$: rumor$ };
     logApp(logger, new ManualClock(), app);
     expect(written).toEqual(['debug published', 'debug received', 'debug relayed']);
   });

@@ -7,7 +7,7 @@ const AGENT_RUMORS = 'runtime/host/rumors/agent-rumors.ts';
 const AUDIENCE = 'wrapper/effects/chosen-audience.ts';
 const TRUST_LAG = 'runtime/host/subscriptions/trust-lag.ts';
 const REACH = 'wrapper/saved/answer-reach.ts';
-const BACKLOG = 'node/received-backlog.ts';
+const INBOX = 'wrapper/inbox/inbox.ts';
 /** The calls of `node.pals` have a second wait for the apps' earlier calls. */
 const CHANGE_AT_ONCE = ['runtime/host/trust-order.ts', 'busy.length > 0', 'false'] as const;
 
@@ -131,27 +131,30 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'An app of `{}` closes with unread lines, without an event.',
     rows: ['late'],
     changes: [
-      [
-        'base/unread-buffer.ts',
-        'this.#reportUnheard(mark, messages.length + (mark === left[0]?.mark ? overflow : 0), messages)',
-        NOTHING,
-      ],
+      [INBOX, 'this.#host.isStored && needsListener(message)', 'false'],
+      [INBOX, 'messages.length > 0', 'false'],
     ],
   },
   'unread-lost-at-crash': {
     fault: 'A crash takes the lines that wait for the first subscriber of `received$`, without an event.',
     rows: ['late'],
-    changes: [[BACKLOG, 'saved === undefined', 'true']],
+    changes: [[INBOX, 'restoreMessages(host.saved(), marks)', 'restoreMessages(new Map(), marks)']],
   },
   'unread-counted-late': {
-    fault: 'A line that waits for the first subscriber of `received$` is counted one write after its delivery.',
+    fault: 'A line that waits for the first subscriber of `received$` is saved long after its delivery.',
     rows: ['late', 'writeMs'],
-    changes: [[BACKLOG, 'this.#isOpen ? this.#writing : 0', '0']],
+    changes: [
+      [
+        INBOX,
+        'this.#commit([...(saving === undefined ? [] : [saving.effect]), ...this.#trim(queue)])',
+        'this.#context.clock.after(5_000, () => this.#commit(saving ? [saving.effect] : []))',
+      ],
+    ],
   },
   'unread-escapes-block': {
     fault: 'The lines that wait for the first subscriber of `received$` escape a block.',
     rows: ['late', 'block'],
-    changes: [[BACKLOG, 'dropIfBlocked(src, by, { trust: onRumor && trust })', NOTHING]],
+    changes: [[INBOX, 'dropIfBlocked(message.src, message.by, this.#context)', NOTHING]],
   },
   'stranger-escapes-block': {
     fault: "A blocked stranger's waiting lines lose their sender, and so escape the block.",

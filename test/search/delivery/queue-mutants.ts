@@ -255,6 +255,6 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'unread-blocked-uncounted': {
     fault: 'A block drops lines that wait for a subscriber of `received$` who never comes, without an event.',
     rows: ['late', 'block'],
-    changes: [['base/unread-buffer.ts', 'this.#port.blocked(blocked)', NOTHING]],
+    changes: [['wrapper/inbox/inbox.ts', 'counts.length > 0', 'false']],
   },
 };

@@ -52,7 +52,11 @@ const game = await node.run(
 );
 game.received$.subscribe((message) => message.mark === 'move' && message.data[1].toFixed());
 withGossip(new Subject<{ mark: 'chat'; data: string } | { mark: 'local'; data: number }>(), { events });
-withGossip({ subscribe: (send) => send({ mark: 'chat', data: '' }), next: ({ data }) => data.trim() }, { events });
+withGossip(
+  { subscribe: (send) => send({ mark: 'chat', data: '' }), next: ({ data }) => data.trim(), echoes: false },
+  { events },
+);
+withGossip({ subscribe() {}, next() {} }, { events }); // expect: TS2769
 withGossip({}, { marks, outgoing: filter(({ data }) => data.length > 0) });
 withGossip({}, { ...({} as Partial<GossipOptions>), marks });
 
@@ -85,21 +89,30 @@ const table = { move: args(z.string(), z.number()), score: { schema: z.number(),
 const port: EventPort<typeof table> = {
   subscribe: (send) => send({ mark: 'score', data: 1, hops: 1 }),
   next: (event) => (event.mark === 'move' ? event.data[1] : event.data).toFixed() + event.src,
+  echoes: false,
 };
 withGossip(port, { events: table, accept: (event: Incoming<typeof table>) => event.by !== undefined });
 export const moved: Outgoing<typeof table> = { mark: 'move', data: ['rook', 'four'] }; // expect: TS2322
 
 // The types also take a message, or a type parameter.
-export const plain: EventPort<{ mark: 'chat'; data: string }> = { subscribe() {}, next: ({ data }) => data.trim() };
+export const plain: EventPort<{ mark: 'chat'; data: string }> = {
+  subscribe() {},
+  next: ({ data }) => data.trim(),
+  echoes: false,
+};
 export const wider: EventPort = plain;
 export function tapped<R>(inner: EventPort<R>, first: R, log: (event: R) => void): EventPort<R> {
   inner.next(first);
-  return { subscribe: (send) => inner.subscribe(send), next: (event) => log(event) };
+  return { subscribe: (send) => inner.subscribe(send), next: (event) => log(event), echoes: inner.echoes };
 }
-export const markOf = <R extends MarkedData>(): EventPort<R> => ({ subscribe() {}, next: ({ mark }) => mark.trim() });
-export const asPort = <R>(subject: Subject<R>): EventPort<R, R> => subject;
+export const markOf = <R extends MarkedData>(): EventPort<R> => ({
+  subscribe() {},
+  next: ({ mark }) => mark.trim(),
+  echoes: false,
+});
+export const asPort = <R>(subject: Subject<R> & { echoes: true }): EventPort<R, R> => subject;
 declare function firstOf<R>(from: EventPort<R>): R;
-firstOf({ subscribe() {}, next: (event: { mark: 'chat'; data: string }) => event }).data.trim();
+firstOf({ subscribe() {}, next: (event: { mark: 'chat'; data: string }) => event, echoes: false }).data.trim();
 export const dataOf = <S extends MarkSchemas>(event: Incoming<S>): MarkOutput<S, MarkOf<S>> => event.data;
 export const shared = <E extends EventSchemas>(target: EventPort, all: E) => withGossip(target, { events: all });
 

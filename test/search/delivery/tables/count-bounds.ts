@@ -342,6 +342,7 @@ export const COUNT_BOUNDS = {
     percent: 3,
     values: [1],
     load: UNHANDLED,
+    home: 'base/loss-events.ts',
     gauge: ['runtime/host/rumors/crash-loop-guard.ts', 'crashes >= MAX_CRASHES'],
   },
   // Its burst comes before the one that fills the log.
