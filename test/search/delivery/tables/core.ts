@@ -77,7 +77,6 @@ export const TRAITS = {
   durable: { percent: 22, values: [false] },
   maxHops: { percent: 10, values: [1, 2] },
   pinConfig: { percent: 10, values: ON },
-  passWithOneHop: { percent: 25, values: ON, requires: 'pass' },
 } as const satisfies Record<string, Choice>;
 
 /** The percentage of the seeds that have each of these bounds, with its burst. */
@@ -321,7 +320,7 @@ export function setupOf(settings: History['settings'], person: Person): Setup {
   const whos = settings.open ? 'anybody' : person === dropper ? 'pals' : person === dropped ? 'targets' : 'mutuals';
   const { hops = settings.hops ?? 2, maxHops = hops, pass = settings.pass === 'stem' ? 'stem' : true } = traits;
   const isTarget = traits.form === 'handlers' || traits.form === 'emitter';
-  const mayPass = settings.pass !== undefined && Math.min(hops, maxHops) >= (traits.passWithOneHop ? 1 : 2);
+  const mayPass = settings.pass !== undefined && Math.min(hops, maxHops) >= 2;
   return {
     hear: whos,
     tell: whos,
