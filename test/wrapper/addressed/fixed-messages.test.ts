@@ -115,6 +115,16 @@ describe.each(['link', 'outbox'] as const)('a message that waits in `outgoing` (
     await release();
     expect([ann.got, cat.got]).toEqual([['earlier', 'later'], ['later']]);
   });
+
+  test('is refused if it names a friend who was blocked at its call', async () => {
+    const { table, bot, cat, release } = await waiting({});
+    await table.after(bot.node.pals.block(cat.id));
+    await table.after(bot.whisper('earlier', only(cat)));
+    await table.after(bot.node.pals.unblock(cat.id));
+    await table.after(bot.whisper('later', only(cat)));
+    await release();
+    expect(cat.got).toEqual(['later']);
+  });
 });
 
 describe('a broadcast that waits in `outgoing`', () => {
