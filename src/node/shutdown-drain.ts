@@ -69,15 +69,18 @@ export class ShutdownDrain {
     this.#overtimeMs = ms;
   }
 
-  /** Like {@link atMost}, but waits again each time that the agents' queues have shrunk, and are not empty. */
+  /**
+   * Like {@link atMost}, but waits again each time that the agents have worked on their queues, which are not empty.
+   * The length would not show that, since a message that enters an operator comes back as its output.
+   */
   whileShrinking(wait: Wait, extraMs = 0): Promise<void> {
     return this.#wait((end) => {
-      let before = this.#host.queued;
+      let before = this.#host.taken;
       const check = (): void => {
-        const left = this.#host.queued;
+        const { queued, taken } = this.#host;
         const delayMs = Math.min(this.#timeoutMs, this.#overtimeMs);
-        if (left === 0 || left >= before || delayMs === 0) return end();
-        before = left;
+        if (queued === 0 || taken === before || delayMs === 0) return end();
+        before = taken;
         this.#overtimeMs -= delayMs;
         cancel = this.#clock.after(delayMs, check);
       };
