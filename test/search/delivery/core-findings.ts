@@ -122,13 +122,14 @@ export const CORE_FINDINGS = {
   ),
   'audience-runs-late': found('audience', { addressed: 'lines' }, at('Bob', 'say')),
   'dropped-reader-broadcasts': found('audience', { addressed: 'lines', schemaOfBob: 'forgets' }, at('Bob', 'say')),
-  'rebuilt-line-readdressed': found('audience', { addressed: 'lines', outgoingOfBob: 'rebuilds' }, at('Bob', 'say')),
-  'answer-takes-own-label': found(
+  'untraced-output-broadcast': found('audience', { addressed: 'lines', outgoingOfBob: 'rebuilds' }, at('Bob', 'say')),
+  'named-friend-admitted-later': found(
     'audience',
-    { addressed: 'lines', formOfBob: 'offering' },
-    BURST,
-    at('Bob', 'label', { whom: 'Cat' }),
+    { addressed: 'lines', outgoingOfAnn: 'looksUp' },
+    { do: 'block', by: 'Ann' },
+    { do: 'block', by: 'Ann', burst: 6 },
   ),
+  'ended-incoming-drops': found('arrives', { incomingOfBob: 'ends' }, BURST),
   'local-line-answered': found(
     'audience',
     { addressed: 'lines', formOfAnn: 'offering', outgoingOfAnn: 'local' },
@@ -174,11 +175,6 @@ export const CORE_FINDINGS = {
     { do: 'setHops', by: 'Ann', hops: 0 },
     { do: 'say', by: 'Ann' },
     { do: 'setHops', by: 'Ann' },
-  ),
-  'long-burst-readdressed': found(
-    'audience',
-    { graph: 'triangle', addressed: 'lines', outgoingOfAnn: 'rebuilds' },
-    { do: 'say', by: 'Ann', burst: 40, count: 70 },
   ),
   'last-delivery-unreported': found(
     'arrives',

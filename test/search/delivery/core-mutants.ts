@@ -63,7 +63,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'A schema refuses a line that has waited across a restart or in quarantine, without an event.',
     rows: ['version=strict'],
     changes: [
-      ['runtime/host/rumors/exchange-io-adapter.ts', "rumor.report.type === 'event'", 'false'],
+      ['runtime/host/rumors/exchange-io-adapter.ts', "report.type === 'event'", 'false'],
       [RUN, "notice.push({ type: 'report', report: refusal })", NOTHING],
     ],
   },
@@ -195,20 +195,25 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['addressed', 'schema=forgets'],
     changes: [[AUDIENCE, 'droppedReaders(mark, rule.audience, checked.value, data, surplus)', NOTHING]],
   },
-  'rebuilt-line-readdressed': {
-    fault: 'A line that `outgoing` has rebuilt gets the readers of that later moment.',
+  'untraced-output-broadcast': {
+    fault: 'A line for one friend that `outgoing` has rebuilt gets the readers of that later moment.',
     rows: ['addressed', 'outgoing=rebuilds'],
-    changes: [['wrapper/intercept/interception.ts', 'refuseIfReaddressed(effect, twin)', NOTHING]],
+    changes: [['wrapper/intercept/interception.ts', '!this.#hasHadPrivate', 'true']],
   },
-  'long-burst-readdressed': {
-    fault: 'The first lines of a long burst that `outgoing` rebuilds get the readers of that later moment.',
-    rows: ['addressed', 'outgoing=rebuilds'],
-    changes: [['wrapper/intercept/pipeline.ts', 'this.#byData.get(data as object)', NOTHING]],
+  'named-friend-admitted-later': {
+    fault: 'A line that waits in `outgoing` reaches a named friend who was blocked at its call.',
+    rows: ['addressed', 'outgoing', 'block'],
+    changes: [['wrapper/effects/addressing.ts', '!wasReader(id, past, bowl)', 'false']],
+  },
+  'ended-incoming-drops': {
+    fault: 'The lines that come after `incoming` has completed are acknowledged and lost.',
+    rows: ['incoming=ends'],
+    changes: [['wrapper/intercept/interception.ts', 'this.#host.suspendDeliveries()', NOTHING]],
   },
   'last-delivery-unreported': {
     fault: 'A close ends `events$` while the report of a line that `incoming` has cut off waits for its write.',
     rows: ['incoming=delays'],
-    changes: [['node/running-app.ts', '(this.backlog ?? this.#flushing)', 'this.backlog']],
+    changes: [['node/running-app.ts', '(this.#readers ?? this.#flushing)', 'this.#readers']],
   },
   'failed-block-stays': {
     fault: 'An app goes on barring a stranger whose block could not be written.',
@@ -225,25 +230,20 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['MAX_RUMORS'],
     changes: [[AGENT_RUMORS, '!this.delaysWrite', '(this.#port.keepsRumors && !this.delaysWrite)']],
   },
-  'answer-takes-own-label': {
-    fault: "An answer passes a line for its author's family on to the forwarder's family.",
-    rows: ['addressed'],
-    changes: [['wrapper/effects/addressing.ts', '!bowl.saved.has(LABELLED_KEYS.of(message.mark))', 'true']],
-  },
   'local-line-answered': {
     fault: '`onWatch` sends a line to which `outgoing` gives no hops.',
     rows: ['outgoing=local'],
-    changes: [['wrapper/intercept/interception.ts', 'outcome.origin.fields.hops !== 0', 'false']],
+    changes: [['wrapper/intercept/answer-pipeline.ts', 'message.hops === 0 && answer.hops !== 0', 'false']],
   },
   'default-adds-hop': {
     fault: 'A default in the schema gives an answer a new id, and so another hop.',
     rows: ['byContent', 'schema'],
-    changes: [[REACH, 'idAsSent(shown, marks, bowl)', 'id']],
+    changes: [[REACH, 'idAsHeard(shown, marks, bowl)', 'id']],
   },
   'narrower-schema-adds-hop': {
     fault: 'An update that drops a field gives a saved line a new id, and so another hop.',
     rows: ['byContent', 'version=strict'],
-    changes: [[REACH, 'given !== input.id', 'false']],
+    changes: [[REACH, 'given !== sent', 'false']],
   },
   'volatile-answer-adds-hop': {
     fault: 'Under `durable: false`, a restart gives a saved line another hop.',
@@ -262,7 +262,9 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'delayed-line-unwritten': {
     fault: 'A line that `incoming` has delayed is lost at a failed write, without its event.',
     rows: ['incoming'],
-    changes: [['wrapper/intercept/interception.ts', 'this.#perform(unsavedReport(output.message))', NOTHING]],
+    changes: [
+      ['wrapper/intercept/interception.ts', "this.#perform(unsavedReport(output.message, 'incoming'))", NOTHING],
+    ],
   },
   'forwards-past-block': {
     fault: "A node forwards to a blocked friend until its slow agent's queue reaches the block.",
@@ -282,7 +284,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'wider-schema-adds-hop': {
     fault: 'An update that keeps a field gives a saved line without hops a new id, and so a hop.',
     rows: ['byContent', 'version=strict'],
-    changes: [[REACH, 'given === input.id', 'true']],
+    changes: [[REACH, 'idAsGiven(shown, marks, bowl)', 'sent']],
   },
   'column-keeps-sender': {
     fault: "After a restart, a stranger's waiting lines come from the friend who has got that column since.",

@@ -269,7 +269,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'restart-forgets-readers': {
     fault: 'After a restart, a line for one friend goes to nobody.',
-    changes: [['runtime/exchange/journal-replay.ts', 'rumors.address(numbers, readers)', NOTHING]],
+    changes: [['runtime/exchange/journal-replay.ts', 'rumors.address(numbers, readers, reach)', NOTHING]],
   },
   'envelopes-by-audience': {
     fault: 'The outbox packs lines by their audience, so a reader gets them out of order.',

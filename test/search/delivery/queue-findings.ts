@@ -48,7 +48,11 @@ export const QUEUE_FINDINGS = {
   ),
   'close-drops-events': found('accounted', { ...SLOW_TURNS, formOfAnn: 'emitter', closeTimeoutMsOfAnn: 50 }, QUIT),
   'close-gives-up-early': found('no-needless-loss', { ...SLOW_TURNS, formOfAnn: 'emitter' }, QUIT),
-  'close-under-pass-gives-up': found('no-needless-loss', { ...SLOW_TURNS, formOfAnn: 'emitter', pass: 'coin' }, QUIT),
+  'close-counts-outputs': found(
+    'no-needless-loss',
+    { ...SLOW_TURNS, formOfBob: 'emitter', alsoPublishesOfBob: true, outgoingOfBob: 'rebuilds' },
+    { do: 'quit', by: 'Bob', atOnce: 40, turnMs: 2_500 },
+  ),
   'stop-leaves-rumors': found(
     'arrives',
     { writeMsOfAnn: 500, closeTimeoutMsOfAnn: 50 },
@@ -75,7 +79,6 @@ export const QUEUE_FINDINGS = {
   ),
   'line-overtakes-block': found('audience', {}, at('Ann', 'farewell')),
   'returned-line-overtakes-block': found('audience', {}, at('Ann', 'farewell', { inHandler: true })),
-  'returned-line-holds-goodbye': found('arrives', {}, at('Ann', 'farewell', { inHandler: true })),
   'block-overtakes-goodbye': found('arrives', {}, at('Bob', 'farewell', { toAll: true })),
   'later-goodbyes-lost': found('arrives', {}, at('Bob', 'farewell', { toAll: true })),
   'bar-holds-up-everybody': found('arrives', SLOW_TURNS, at('Bob', 'farewell', { toAll: true })),
@@ -117,7 +120,6 @@ export const QUEUE_FINDINGS = {
     { do: 'block', by: 'Bob', whom: 'Ann', soonMs: 1_500, briefMs: 1 },
   ),
   'edited-line-readdressed': found('audience', { addressed: 'lines', outgoingOfBob: 'editsLater' }, at('Bob', 'say')),
-  'unsure-readers-untold': found('prints', { addressed: 'lines', outgoingOfBob: 'rewrites' }, at('Bob', 'say')),
   'poke-has-later-data': DEAL,
   'fact-has-later-data': DEAL,
   'local-watcher-gets-copy': DEAL,

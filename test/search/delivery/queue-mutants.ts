@@ -34,8 +34,8 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
       OUTPUT_LAST,
       [
         INTERCEPTION,
-        'this.#push(this.#outgoing, withChoiceOf(message, messageOf(message)))',
-        "this.#push(this.#outgoing, withChoiceOf(message, messageOf(message))).filter((one) => this.#late.size === 0 || 'lost' in one || this.#sendLate(one))",
+        "outcomes.find((outcome) => 'lost' in outcome)",
+        'void (this.#late.size > 0 && outcomes.splice(0).forEach((one) => this.#sendLate(one)))',
       ],
     ],
   },
@@ -127,7 +127,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'returned-line-overtakes-block': {
     fault: 'The message that a handler returns overtakes a block which the handler has called.',
     rows: ['inHandler=true'],
-    changes: [['wrapper/effects/after-trust-change.ts', 'change !== undefined', 'false']],
+    changes: [['wrapper/effects/fixed-messages.ts', 'hostOf(bowl).order.earlierCalls()', NOTHING]],
   },
   'block-overtakes-goodbye': {
     fault: 'A change of trust applies before the earlier lines have left.',
@@ -174,11 +174,6 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['addressed', 'outgoing'],
     changes: [['wrapper/effects/chosen-audience.ts', 'earlier !== undefined && hasMoved(earlier, marks)', 'false']],
   },
-  'unsure-readers-untold': {
-    fault: 'Nothing warns of an `audience` that reads changing state beside an untraced `outgoing`.',
-    rows: ['addressed', 'outgoing=rewrites'],
-    changes: [[INTERCEPTION, 'this.#answers?.isFirstUnsure(effect) === true', 'false']],
-  },
   'poke-has-later-data': {
     fault: 'A poke carries what a later event has put into its object.',
     rows: ['deal'],
@@ -206,20 +201,18 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
       ],
     ],
   },
-  'returned-line-holds-goodbye': {
-    fault: "A handler's goodbye waits behind the message that it returns, and so behind its block.",
-    rows: ['inHandler=true'],
-    changes: [[RUNNER, "this.#loop.phase === 'yielding'", 'false']],
-  },
   'rejected-call-leaves': {
     fault: 'The late output of a call that a failed write has rejected is published.',
     rows: ['outgoing', 'failWrite'],
-    changes: [[INTERCEPTION, 'isUndone(task.outcome)', 'false']],
+    changes: [[INTERCEPTION, 'isUndone?.(outcome)', 'false']],
   },
-  'close-under-pass-gives-up': {
-    fault: 'Under `pass`, a close takes a queue of calls that shrinks for one that does not.',
-    rows: ['quit', 'pass'],
-    changes: [[RUNNER, 'this.#queue.requests', 'this.#queue.length']],
+  'close-counts-outputs': {
+    fault: 'A close takes a queue in which outputs replace their inputs for one that stands still.',
+    rows: ['quit', 'outgoing'],
+    changes: [
+      [RUNNER, 'this.#queue.takenRequests', '-this.#queue.requests'],
+      ['node/shutdown-drain.ts', 'taken === before', 'taken <= before'],
+    ],
   },
   'last-write-fails-silently': {
     fault: "A write that fails after an app's stop loses a target's events without a trace.",

@@ -42,6 +42,7 @@ export const CORE_EXCUSES = {
       const reports = reportsOn(message, reader, ['operator-dropped']);
       // The event hands back only the newest, and counts all.
       const countsOlder = (one: Report): boolean =>
+        one.tick > (message.holders.get(reader) ?? 0) &&
         new Set(counted.get(one)).add(message).size <= one.count - (one.lines?.length ?? 0);
       if (reports.some(({ lines }) => lines?.includes(message.number))) return true;
       // A node without a log leaves no trace of what it has had.
@@ -49,17 +50,13 @@ export const CORE_EXCUSES = {
     },
   },
   unheard: {
-    class: 'limit',
+    class: 'choice',
     isCore: true,
     isTold: true,
-    manual: 'If too many wait, `unheard` or `lagged`.',
-    applies({ reader, message, counted }) {
-      const reports = reportsOn(message, reader, ['unheard']);
-      // Once nothing is held, the event comes at the 1st, 2nd, 4th and so on, and stands for those up to the next.
-      const isSample = (one: Report): boolean =>
-        one.lines?.length === 1 && new Set(counted.get(one)).add(message).size < one.count;
-      return reports.some(({ lines }) => lines?.includes(message.number)) || reports.find(isSample);
-    },
+    manual: 'Under `durable: false` it waits in memory, and a close hands it back in `unheard`.',
+    applies: ({ reader, message }) =>
+      !wasDurable(reader, message.tick) &&
+      reportsOn(message, reader, ['unheard']).some(({ lines }) => lines?.includes(message.number)),
   },
   'unsaved-at-crash': {
     class: 'choice',

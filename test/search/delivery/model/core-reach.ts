@@ -39,15 +39,28 @@ export const offers = (ledger: Ledger, phone: Phone, { isForFriends }: Message):
  */
 export function promisedWays(ledger: Ledger, message: Message, reader: Phone): readonly Way[] {
   const { tick, leftAt = Infinity, isLocal } = message;
-  return (isLocal ? [] : openWays(ledger, message, reader, tick, leftAt, true)).filter((way) => {
-    const phones = phonesOn(ledger, way);
-    const hops = phones.slice(1).map((to, at) => [phones[at] as Phone, to] as const);
-    if (hops.some(([from, to]) => refuses(ledger, from, to))) return false;
-    const unlogged = hops.findLastIndex(([from, to]) => !hasBacklog(ledger, message, from, to));
-    const isPrompt = hops.slice(0, unlogged + 1).every(([from, to]) => areConnected(ledger, message, from, to));
-    const isClamped = phones.some((phone, at) => at > 0 && (setupAt(ledger, phone).maxHops ?? 15) < way.length - at);
-    return !isClamped && (isPrompt || (way.length === 2 && isRecent(ledger, message, reader)));
-  });
+  return (isLocal || lacksProxy(ledger, message) ? [] : openWays(ledger, message, reader, tick, leftAt, true)).filter(
+    (way) => {
+      const phones = phonesOn(ledger, way);
+      const hops = phones.slice(1).map((to, at) => [phones[at] as Phone, to] as const);
+      if (hops.some(([from, to]) => refuses(ledger, from, to))) return false;
+      const unlogged = hops.findLastIndex(([from, to]) => !hasBacklog(ledger, message, from, to));
+      const isPrompt = hops.slice(0, unlogged + 1).every(([from, to]) => areConnected(ledger, message, from, to));
+      const isClamped = phones.some((phone, at) => at > 0 && (setupAt(ledger, phone).maxHops ?? 15) < way.length - at);
+      return !isClamped && (isPrompt || (way.length === 2 && isRecent(ledger, message, reader)));
+    },
+  );
+}
+
+/** Under `pass`, a line waits on its author's disk for as long as nobody can take it. */
+function lacksProxy({ settings, phones }: Ledger, line: Message): boolean {
+  const { by, tick } = line;
+  const isProxy = (one: Phone): boolean =>
+    one !== by &&
+    one.policy.hops > 0 &&
+    admits(by.policy, 'tell', one.person, line) &&
+    admits(one.policy, 'hear', by.person, line);
+  return settings.pass !== undefined && by.policies(tick).some(({ passes }) => passes) && !phones.some(isProxy);
 }
 
 /** Whether the author's `onWatch` must bring the line, as it does at the last meeting. */
@@ -166,13 +179,20 @@ export function mayHaveLine(ledger: Ledger, reader: Phone, message: Message, tic
   const limits = by
     .policies(message.tick, (!ledger.settings.pass && message.fixedAt) || message.leftAt)
     .map(({ hops }) => hops);
-  // A walk uses up no hops.
-  return reaches(by, isForFriends ? 1 : ledger.settings.pass ? ledger.phones.length : Math.max(...limits), true);
+  // A walk uses up no hops, and no way needs more than one for each device.
+  const hops = Math.min(ledger.phones.length, ledger.settings.pass ? Infinity : Math.max(...limits));
+  return reaches(by, isForFriends ? 1 : hops, true);
 }
 
 function maySend(ledger: Ledger, message: Message, from: Phone, to: Phone, isFirst: boolean): boolean {
-  const { tick, leftAt, fixedAt = leftAt, isForFamily } = message;
-  const until = isFirst && !ledger.settings.pass && !offers(ledger, from, message) ? fixedAt : undefined;
+  const { tick, leftAt, fixedAt = leftAt, isForFamily, isForFriends } = message;
+  // A line for anybody has no list of readers, so an unblock counts until the line has left `outgoing`.
+  const isUnlisted =
+    !isForFriends &&
+    delaysOwn(setupAt(ledger, from)) &&
+    from.policies(tick, fixedAt).some(({ tell }) => tell === 'anybody');
+  const decidedAt = isUnlisted ? leftAt : fixedAt;
+  const until = isFirst && !ledger.settings.pass && !offers(ledger, from, message) ? decidedAt : undefined;
   const tells = (policy: Policy): boolean =>
     policy.hops > 0 &&
     !policy.blocked.includes(to) &&
@@ -185,7 +205,7 @@ function maySend(ledger: Ledger, message: Message, from: Phone, to: Phone, isFir
     from !== to &&
     !refuses(ledger, from, to) &&
     !(isFirst && isTakenBack(message, to)) &&
-    !(until !== undefined && isBarredBefore(ledger, message, to)) &&
+    !(until !== undefined && !isUnlisted && isBarredBefore(ledger, message, to)) &&
     from.policies(tick, until).some(tells) &&
     to.policies(tick).some((policy) => admits(policy, 'hear', from.person, message))
   );

@@ -10,6 +10,8 @@ type Lists<Name extends string> = Readonly<Record<Name, readonly Phone[]>>;
 export interface Policy extends Lists<Exclude<List, CoreList> | 'own'>, Partial<Lists<CoreList>> {
   /** The app has `durable: false`. */
   readonly isVolatile?: boolean;
+  /** Its `pass` is on. */
+  readonly passes?: boolean;
   readonly isStem?: boolean;
   /** The app is of the version `strict`. */
   readonly isStrict?: boolean;

@@ -110,20 +110,7 @@ function knownBringers(ledger: Ledger, reader: Phone, line: Message): readonly P
   const mayAnswer = (phone: Phone): boolean => phone !== reader && offers(ledger, phone, line);
   const earlier = [...line.holders].flatMap(([phone, tick]) => (tick < hadAt || mayAnswer(phone) ? phone : []));
   const isLogged = !settings.pass && phones.every((phone) => wasDurable(phone, line.tick));
-  return isLogged && earlier.every((phone) => isKnownSender(ledger, reader, line, phone)) ? earlier : [];
-}
-
-/** A node forgets a stranger who has left, or at a restart, unless it has blocked that stranger and saved the name. */
-function isKnownSender({ choices }: Ledger, reader: Phone, line: Message, sender: Phone): boolean {
-  if (reader.policies(line.tick).some(({ friends }) => friends.includes(sender))) return true;
-  const blockedAt = choices.findLast(({ by, whom }) => by === reader && whom === sender.person)?.tick ?? Infinity;
-  const isBreak = ({ name, peer }: Report): boolean =>
-    name === 'store-failed' || (name.endsWith('-down') && peer === sender);
-  const breaks = [...reader.reports.filter(isBreak).map(({ tick }) => tick), ...reader.openings];
-  return (
-    !breaks.some((tick) => tick > line.tick && tick < blockedAt) &&
-    !reader.crashes.some(({ tick, isAtWrite, isAfterFailure }) => tick > blockedAt && (isAtWrite || isAfterFailure))
-  );
+  return isLogged ? earlier : [];
 }
 
 /** A line that the same friend has had later, and has brought sooner. */

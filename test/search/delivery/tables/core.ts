@@ -44,6 +44,10 @@ export const TRAITS = {
   form: { percent: 90, values: ['handlers', 'emitter', 'stream', 'offering'] },
   /** An emitter's listener, or the subscriber of a stream, comes some seconds after the start. */
   late: { percent: 40, values: ON },
+  /** It takes one line at a time, in a loop around `once` or `firstValueFrom`, and pauses in between. */
+  loops: { percent: 35, values: ON },
+  /** So few lines wait for a listener before the log's reader pauses. */
+  maxUnread: { percent: 30, values: [2] },
   /** A target's app sends every third line with `publish`. */
   alsoPublishes: { percent: 30, values: ON },
   /** The app writes to each friend whom its status shows as online for the first time. */
@@ -59,8 +63,8 @@ export const TRAITS = {
   offersAll: { percent: 30, values: ON },
   /** It throws at the first subscription of each peer in a run. */
   onWatch: { percent: 25, values: ['slow', 'throws'] },
-  /** `rebuilds` emits a new object for the odd lines, after a delay. */
-  incoming: { percent: 40, values: ['delays', 'filters', 'throws', 'retries', 'rebuilds', ...IN_ORDER] },
+  /** `rebuilds` emits a new object for the odd lines, after a delay. `ends` completes after the first odd line. */
+  incoming: { percent: 40, values: ['delays', 'filters', 'throws', 'retries', 'rebuilds', 'ends', ...IN_ORDER] },
   /** `local` sets `hops: 0`, `rebuilds` emits a new object after a delay, and `overtakes` delays the odd lines. */
   outgoing: {
     percent: 50,
@@ -71,6 +75,8 @@ export const TRAITS = {
   writeMs: { percent: 35, values: [5, 30, 30, 500] },
   closeTimeoutMs: { percent: 20, values: [50] },
   hops: { percent: 25, values: [0, 1, 1, 3] },
+  /** The app states no `hops`, which then follow `tell`. */
+  omitsHops: { percent: 25, values: ON, excludes: ['pass'] },
   hear: { percent: 30, values: WHOS },
   tell: { percent: 45, values: WHOS },
   pass: { percent: 70, values: [false, false, true, 'stem'], requires: 'pass' },
@@ -120,6 +126,7 @@ export const CORE_STEPS = {
   tick: {},
   crashLoop: {},
   deal: {},
+  misuse: {},
 } as const satisfies { readonly [Name in Step['do']]?: Kind['args'] };
 
 interface Interruption {
@@ -139,7 +146,13 @@ export const INTERRUPTIONS: readonly Interruption[] = [
     ],
   },
   {
-    traits: [{ handler: 'slow' }, { form: 'stream', late: true }, { form: 'emitter', late: true }],
+    traits: [
+      { handler: 'slow' },
+      { form: 'stream', late: true },
+      { form: 'emitter', late: true },
+      { form: 'stream', late: true, maxUnread: 2 },
+      { form: 'emitter', late: true, loops: true },
+    ],
     steps: (say, [reaction, ...others], afterMs) => [
       { do: 'visit', by: reaction.by, hasty: true, briefMs: 1 },
       say,
@@ -253,6 +266,14 @@ export const SCENES: readonly Scene[] = [
       { do: 'block', by, whom, hasty: true },
     ],
   },
+  {
+    traits: [{}],
+    steps: (by, whom) => [
+      { do: 'meet', by },
+      { do: 'block', by, whom, ...HASTE },
+      { do: 'deal', by: whom, ...HASTE },
+    ],
+  },
   { traits: [{}, { form: 'handlers' }], steps: (by, friend) => [...backlog(by, friend), { do: 'crashLoop', by }] },
   {
     traits: [{ version: 'without' }, { version: 'without', form: 'handlers', handler: 'slow' }],
@@ -312,13 +333,17 @@ export type CoreSettings = Drawn<
 
 export type Setup = Traits & Required<Pick<Traits, 'hops' | 'hear' | 'tell' | 'pass'>>;
 
+export const unstatedHops = (tell: unknown, { maxHops = 15 }: Traits): number => (tell === 'anybody' ? maxHops : 1);
+
 /** A person's traits, with the settings as their defaults, and without the combinations that `withGossip` refuses. */
 export function setupOf(settings: History['settings'], person: Person): Setup {
   const given = Object.keys(TRAITS).map((name) => [name, Reflect.get(settings, `${name}Of${person}`)]);
   const traits: Traits = Object.fromEntries(given.filter(([, value]) => value !== undefined));
   const [dropper, , dropped] = settings.oneWay?.split(' ') ?? [];
   const whos = settings.open ? 'anybody' : person === dropper ? 'pals' : person === dropped ? 'targets' : 'mutuals';
-  const { hops = settings.hops ?? 2, maxHops = hops, pass = settings.pass === 'stem' ? 'stem' : true } = traits;
+  const unstated = traits.omitsHops && unstatedHops(traits.tell ?? whos, traits);
+  const hops = unstated ?? traits.hops ?? settings.hops ?? 2;
+  const { maxHops = hops, pass = settings.pass === 'stem' ? 'stem' : true } = traits;
   const isTarget = traits.form === 'handlers' || traits.form === 'emitter';
   const mayPass = settings.pass !== undefined && Math.min(hops, maxHops) >= 2;
   return {
@@ -332,6 +357,9 @@ export function setupOf(settings: History['settings'], person: Person): Setup {
 }
 
 export const isAgent = ({ form }: Setup): boolean => form === undefined || form === 'offering';
+
+export const mayWaitInInbox = ({ form, late, loops }: Setup): boolean =>
+  (form === 'stream' || form === 'emitter') && (late ?? loops) === true;
 
 /** Whether an agent's promises hold up its queue. */
 export const isSlowAgent = (setup: Setup): boolean =>

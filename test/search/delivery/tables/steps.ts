@@ -2,7 +2,7 @@
 import { DAY, type Feature, type Person, type Step } from '../history.ts';
 import type { Version } from '../world/app.ts';
 import { deal } from '../world/cards.ts';
-import { closeAtLine, crashLoop, quit, tick } from '../world/core-actions.ts';
+import { closeAtLine, crashLoop, misuse, quit, tick } from '../world/core-actions.ts';
 import * as devices from '../world/device-actions.ts';
 import type { Device } from '../world/device.ts';
 import { farewell } from '../world/farewell.ts';
@@ -134,7 +134,7 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
 };
 
 export type CoreStepName =
-  | ('farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal')
+  | ('farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal' | 'misuse')
   | ('changeClosed' | 'outboxOff' | 'refusedInvite' | 'approve' | 'closeInUpload')
   | ('approveAndQuit' | 'script' | 'secondVerdict' | 'stuck' | 'hearAll');
 
@@ -147,6 +147,7 @@ export const KINDS: Readonly<Record<Step['do'], Kind>> = {
   tick: { needs: 'call', run: tick },
   crashLoop: { needs: 'nothing', run: crashLoop },
   deal: { needs: 'call', run: deal },
+  misuse: { needs: 'call', run: misuse },
   changeClosed: { needs: 'node', run: outbox.changeClosed },
   outboxOff: { needs: 'nothing', run: outbox.outboxOff },
   refusedInvite: { needs: 'nothing', run: outbox.refusedInvite },

@@ -18,7 +18,8 @@ export async function deal(device: Device): Promise<unknown> {
   const { ledger } = world;
   const players = world.devices.filter(({ id, isOn }) => isOn && node.peers.includes(id));
   // The agents run until their nodes stop.
-  const table = `table-${ledger.tick()}`;
+  const begunAt = ledger.tick();
+  const table = `table-${begunAt}`;
   const hand: Hand = { player: '', cards: [] };
   const taken = new Set<string>();
   const expect = (holds: boolean, text: string): void => void (holds || ledger.broke('same-data', text));
@@ -36,7 +37,7 @@ export async function deal(device: Device): Promise<unknown> {
     onAgent: (wire, sign) =>
       expect(sign.type !== 'poke-ack' || sign.refused !== undefined || taken.has(wire), `Nobody has the hand ${wire}`),
   };
-  function playerAt({ id, name }: Device): Agent {
+  function playerAt({ id, name, phone: own }: Device): Agent {
     const last = { poke: -1, fact: -1 };
     function take(way: keyof typeof last, { cards: [card = NaN] }: Hand): void {
       expect(card > last[way], `${name} gets a ${way} of card ${card} after one of ${last[way]}`);
@@ -47,6 +48,8 @@ export async function deal(device: Device): Promise<unknown> {
       open: { pokes: ['hand'] },
       onInit: () => watch('/hands', node.id, table, '/hands'),
       onPoke({ data }) {
+        if (own.policies(begunAt).every(({ blocked }) => blocked.includes(phone)))
+          ledger.broke('audience', `${name} handles a poke of ${phone.name}, despite a block`);
         expect((data as Hand).player === id, `${name} gets another's hand from ${phone.name}`);
         take('poke', data as Hand);
         taken.add(`/${last.poke}`);

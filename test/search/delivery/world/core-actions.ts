@@ -1,9 +1,11 @@
-/** The steps at the ends of an app's life: a close amid work, a timer that runs into a close, and a crash loop. */
+/** The core's own steps: a close amid work, a timer that runs into a close, a crash loop, and wrong calls. */
+import type { PeerId } from '../../../../src/base/ids.ts';
 import { machine } from '../../machine/machine.ts';
 import { SECOND, type Step } from '../history.ts';
 import { offers } from '../model/core-reach.ts';
 import type { Message } from '../model/ledger.ts';
-import { isAgent, isSlowAgent, setupOf } from '../tables/core.ts';
+import { isAgent, isSlowAgent, mayWaitInInbox, setupOf } from '../tables/core.ts';
+import { LABEL } from './app.ts';
 import { Killed } from './computer.ts';
 import { runInHandler, startLines } from './core-lines.ts';
 import type { Device } from './device.ts';
@@ -45,6 +47,29 @@ export async function closeAtLine(device: Device): Promise<unknown> {
   return closing !== undefined && device.call(closing);
 }
 
+/** Calls that could only be ignored, or taken for others, must be refused. */
+export async function misuse(device: Device): Promise<unknown> {
+  const { world, phone, node, app } = device;
+  const { pals } = node;
+  const [friend] = pals.targets(LABEL);
+  const trust = (): string => JSON.stringify([pals.targets(), pals.targets(LABEL), pals.blocked()]);
+  if (friend === undefined || device.disk.mayFail) return false;
+  const calls = {
+    'no label': () => pals.part(friend, []),
+    'a label in another case': () => pals.part(friend, [LABEL.toUpperCase()]),
+    'the unknown sender': () => pals.block('0'.repeat(64) as PeerId),
+    'an unknown option of an invite': () => pals.invite({ ttl: 1 } as never),
+    'an unknown option of the config': () => app.configure({ hop: 1 } as never),
+  };
+  for (const [what, call] of Object.entries(calls)) {
+    const before = trust();
+    const [end] = await device.call(Promise.allSettled([(async () => call())()]));
+    const isRefused = end.status === 'rejected' && /^HEARSAY_BAD_/.test(end.reason?.code);
+    if (!isRefused || trust() !== before) world.ledger.broke('refused-stays', `${phone.name} takes ${what}`);
+  }
+  return true;
+}
+
 /** An agent begins to publish by a timer. */
 export function tick(device: Device): unknown {
   return isAgent(setupOf(device.world.settings, device.phone.person)) && device.call(device.app.poke('tick', TICKS));
@@ -55,13 +80,16 @@ export async function crashLoop(device: Device): Promise<void> {
   const { world, phone } = device;
   const { ledger } = world;
   const deaths = new Map<Message, number>();
+  // The count begins once a start finds the line in the inbox, or once a proxy has it in its log.
+  const isCountedLate = world.settings.pass !== undefined || mayWaitInInbox(setupOf(world.settings, phone.person));
+  const maxDeaths = MAX_DEATHS + (isCountedLate ? 1 : 0);
   await device.stop();
   device.diesAt = (line) => {
     // The guard covers the messages in the reader's log, and so no answer of `onWatch`.
     const isLogged = device.isDurable && !ledger.phones.some((one) => offers(ledger, one, line));
     const isFatal = deaths.has(line) || (deaths.size < 2 && isLogged);
     if (isFatal) deaths.set(line, (deaths.get(line) ?? 0) + 1);
-    if ((deaths.get(line) ?? 0) > MAX_DEATHS) ledger.broke('no-crash', `${phone.name} dies of ${line.name} for ever`);
+    if ((deaths.get(line) ?? 0) > maxDeaths) ledger.broke('no-crash', `${phone.name} dies of ${line.name} for ever`);
     return isFatal;
   };
   while (!device.isOn && ledger.violation === undefined) {

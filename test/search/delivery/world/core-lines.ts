@@ -164,7 +164,8 @@ function isExpected(device: Device, message: Message, line: Line, error: unknown
     return isRefusal(error) || (line.odd === true && (device.version === 'strict' || message.isLocal === true));
   // A change of trust takes effect before its write has ended.
   device.glance();
-  if (value === 'readers-changed') return outgoing === 'unaddresses' && (line.person ?? line.to) !== undefined;
+  if (value === 'readers-changed')
+    return (outgoing === 'unaddresses' && (line.person ?? line.to) !== undefined) || isRightlyRefused(device, message);
   if (value === 'dropped-field') return schema === 'forgets';
   return (
     (value === 'offline' && !device.isDurable) ||

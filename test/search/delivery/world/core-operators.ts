@@ -8,6 +8,7 @@ import {
   of,
   pipe,
   retry,
+  takeWhile,
   tap,
   timer,
   type MonoTypeOperatorFunction,
@@ -29,6 +30,8 @@ interface Port {
   emitted(line: Line): void;
   /** A line has entered an operator that delays it for this long. */
   waits(operator: 'incoming' | 'outgoing', ms: number): void;
+  /** Whether `incoming` completes after this line. */
+  ends(line: Line): boolean;
   declined(line: Line): void;
   unaccepted(line: Line): void;
 }
@@ -56,6 +59,7 @@ export function interceptorsOf(setup: Setup, port: Port): object {
       enters,
       concatMap((message) => Promise.resolve(declines(message) ? { mark: message.mark, data: message.data } : message)),
     ),
+    ends: takeWhile(({ data }) => !port.ends(data as Line), true),
     filters: filter((message) => !declines(message)),
     throws: tap((message) => throwIf(declines(message))),
     retries: pipe(

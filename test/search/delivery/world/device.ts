@@ -13,7 +13,7 @@ import type { Choice, Message } from '../model/ledger.ts';
 import type { List as PolicyList, Phone, Report } from '../model/phone.ts';
 import { checkDelivery, checkForgotten, checkReport, checkScreen } from '../model/safety.ts';
 import { checkCounted } from '../model/stranded.ts';
-import { setupOf, type Setup } from '../tables/core.ts';
+import { setupOf, unstatedHops, type Setup } from '../tables/core.ts';
 import {
   appOf,
   itemMarksOf,
@@ -76,6 +76,7 @@ export class Device extends Computer {
   readonly calls: (Promise<unknown> | undefined)[] = [];
   /** The changes of trust that have been called, and have not settled. */
   readonly changing = new Set<Choice>();
+  hasChosenHops = false;
   lastLineId: string | undefined;
   readonly usedRelays = new Set<string>();
   readonly #emitted: { posts?: unknown; replies?: unknown } = {};
@@ -150,6 +151,7 @@ export class Device extends Computer {
       limits: {
         ...(this.phone.person === 'Cat' && pick(/^maxPayloadBytes$/)),
         ...(this.#setup?.closeTimeoutMs && { closeTimeoutMs: this.#setup.closeTimeoutMs }),
+        ...(this.#setup?.maxUnread && { maxUnread: this.#setup.maxUnread }),
         ...pick(/^(maxPayloadWindowBytes|maxSavedBytes|maxLogBytes|maxQueued\w+|maxUnread|maxSeen)$/),
       },
       ...((noOutbox || listens) && { listen: this.address }),
@@ -362,6 +364,7 @@ export class Device extends Computer {
         pals: phones([...pals.targets(), ...pals.leeches()]),
         anybody: ledger.phones,
         isVolatile: !this.isDurable,
+        passes: Boolean(this.#config?.pass),
         isStem: this.#config?.pass === 'stem',
         isStrict: this.version === 'strict',
       }),
@@ -390,6 +393,9 @@ export class Device extends Computer {
     if (this.hasItems) this.#follow(app.replies$, (replies) => (this.#emitted.replies = replies));
     this.#follow(app.config$, (config) => {
       this.#config = config;
+      const setup = this.#setup;
+      if (setup?.omitsHops && !this.hasChosenHops && config.hops !== unstatedHops(config.tell, setup))
+        this.world.ledger.broke('choice-holds', `${this.name} has ${config.hops} hops, which nobody has chosen`);
       this.lookAtPolicy();
     });
   }

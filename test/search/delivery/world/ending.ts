@@ -20,6 +20,7 @@ const MAX_ROUNDS = 8;
 /** @returns each duty once, as it was last judged */
 export async function end(world: World): Promise<readonly Verdict[]> {
   const { core, noOutbox } = world.settings;
+  world.isEnding = true;
   // A link would bring what an outbox has lost.
   if (core && noOutbox) await expectFlow(world);
   await world.stopAll();
@@ -41,6 +42,7 @@ export async function end(world: World): Promise<readonly Verdict[]> {
 /** A restart mends a subscription that is stuck, so first everybody writes one more line without one. */
 async function expectFlow(world: World): Promise<void> {
   const { ledger, devices } = world;
+  for (const device of devices) if (device.core?.hasEndedIncoming) await device.stop();
   await world.gather(MINUTE);
   const lines: Message[] = [];
   for (const device of devices) lines.push(await sayPlainly(device));

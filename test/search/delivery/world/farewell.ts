@@ -72,7 +72,7 @@ function startChange(device: Device, { change = 'blocked' }: Step, { id, phone }
       ? app.configure({ tell: whosOf(bars ? 'work' : 'targets') })
       : change === 'blocked'
         ? node.pals[bars ? 'block' : 'unblock'](id)
-        : node.pals[bars ? 'part' : 'meet'](id, change === 'family' ? [LABEL] : []);
+        : node.pals[bars ? 'part' : 'meet'](id, change === 'family' ? [LABEL] : undefined);
   device.changing.add(choice);
   device.calls.push(call);
   const changing = call

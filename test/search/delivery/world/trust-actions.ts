@@ -105,6 +105,7 @@ export function narrow(device: Device, field: 'tell' | 'hear', { whos }: Step): 
 /** `pass` changes only in a history that has it. The step does not apply if the app refuses the two values. */
 export async function setHops(device: Device, { hops = 1, pass }: Step): Promise<unknown> {
   const { core, pass: hasPass } = device.world.settings;
+  device.hasChosenHops = true;
   try {
     return await device.call(device.app.configure({ hops, ...(hasPass && pass !== undefined && { pass }) }));
   } catch (error) {

@@ -27,6 +27,8 @@ export class World {
   readonly cells = new Set<string>();
   readonly lines: string[] = [];
   hasOutboxes: boolean;
+  /** The last step is over, and so are all faults. */
+  isEnding = false;
   readonly #isLogged: boolean;
 
   constructor({ seed, settings, steps }: History, isLogged: boolean) {
