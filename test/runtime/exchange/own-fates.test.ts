@@ -44,6 +44,15 @@ test('an overdue rumor is counted once, and still waits', () => {
   expect(ann.exchange.fates.isUnconfirmed(1)).toBe(true);
 });
 
+test('the eviction of a rumor that a crashed run may have sent is no known loss', () => {
+  const [ann] = apart();
+  ann.publish('hello');
+  settle(ann);
+  ann.restart();
+  ann.exchange.fates.evicting(1);
+  expect(ann.exchange.fates.take()).toEqual([{ fate: 'unacknowledged', peer: undefined, count: 1 }]);
+});
+
 test('a withdrawn or retracted rumor is not counted', () => {
   const ann = new TestPeer('ann');
   for (const text of ['withdrawn', 'retracted']) ann.publish(text);
@@ -75,7 +84,7 @@ test('backlogs that end together are counted as they are singly, without a step 
     const steps = has.mock.calls.length;
     return { steps, counts: audit(ann) };
   });
-  expect(together?.counts).toEqual(singly?.counts);
+  expect(new Set(together?.counts)).toEqual(new Set(singly?.counts));
   expect(singly?.counts.filter(({ fate, count }) => fate === 'excluded' && count >= 50)).toHaveLength(10);
   expect(together?.steps).toBeLessThan(150);
 });

@@ -58,6 +58,7 @@ export class ClosedLog {
     const { limits, clock } = this.#port;
     const { exchange } = this;
     const stored = await this.load(parts);
+    exchange.fates.rest();
     const wireName = topicOf(this.#port.networkId, this.#agent);
     const plan = new TruncationPlan(exchange, {
       position,

@@ -5,6 +5,8 @@
  */
 import { HALF_ID_BYTES, type PeerId } from '../../../base/ids.ts';
 import { strandedEvent } from '../../../base/stranded-event.ts';
+import { groupBy } from '../../../base/util/group-by.ts';
+import type { Doubt } from '../../exchange/backlog-audit.ts';
 import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
 import { JournalEntries } from '../../exchange/journal-entries.ts';
 import type { Peer } from '../../exchange/peer.ts';
@@ -20,6 +22,7 @@ interface Waiting {
   readonly body: Uint8Array;
   readonly hops: number;
   readonly isOwn: boolean;
+  doubt: Doubt | undefined;
   hasArrived: boolean;
 }
 
@@ -62,7 +65,7 @@ export class LeftoverLog {
   }
 
   async #take(closed: ClosedLog, number: number): Promise<void> {
-    const { peers, parts, handed, losses } = closed.exchange;
+    const { peers, parts, handed, losses, fates } = closed.exchange;
     const slot = parts.log.rumors.slotOf(number);
     const source = parts.log.rumors.source[slot] ?? 0;
     const isUnhandled = number > handed && source !== 0;
@@ -78,7 +81,8 @@ export class LeftoverLog {
     for (const pal of pals) {
       const backlog = this.#backlogs.get(pal.id as PeerId) ?? { column: pal.column, waiting: [] };
       const hops = peers.reachFor(pal.id, slot) - 1;
-      backlog.waiting.push({ number, id, body, hops, isOwn: source === 0, hasArrived: false });
+      const doubt = source === 0 ? fates.doubtAbout(number, pal.id) : undefined;
+      backlog.waiting.push({ number, id, body, hops, isOwn: source === 0, doubt, hasArrived: false });
       this.#backlogs.set(pal.id as PeerId, backlog);
     }
     if (isUnhandled) this.#handOver(number, id, body, peers.senderOf(source));
@@ -100,9 +104,11 @@ export class LeftoverLog {
       if (this.#port.isOwed(id)) continue;
       this.#backlogs.delete(id);
       this.#cursors.cursor(id, column, -1);
-      const code = friends.isBlocked(id) ? 'blocked' : standingOf(id) === 'excluded' ? 'excluded' : 'parted';
-      const count = waiting.filter(({ isOwn, hasArrived }) => isOwn && !hasArrived).length;
-      if (count > 0) this.#port.report({ type: 'event', event: strandedEvent(code, count, id) });
+      const why = standingOf(id) === 'excluded' ? 'excluded' : 'parted';
+      const missed = waiting.filter(({ isOwn, hasArrived }) => isOwn && !hasArrived);
+      const byCode = groupBy(missed, ({ doubt }) => (friends.isBlocked(id) ? 'blocked' : (doubt ?? why)));
+      for (const [code, { length }] of byCode)
+        this.#port.report({ type: 'event', event: strandedEvent(code, length, id) });
     }
   }
 
@@ -112,6 +118,7 @@ export class LeftoverLog {
       const { id, body, hops } = rumor;
       const arrived = (): void => void (rumor.hasArrived = true);
       if (!this.#live.firstAnswer(peer, id, body, hops, () => body, arrived)) return;
+      rumor.doubt = 'unacknowledged';
     }
   }
 
