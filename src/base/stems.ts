@@ -27,6 +27,8 @@ export interface MailedStem {
 export interface StemsView {
   /** How many rumors that may be the user's own have yet to reach a proxy. */
   unhandedCount(): number;
+  /** How many of those are known not to have left the node. */
+  unsentCount(): number;
   /** Whether a proxy on a link has yet to answer. */
   awaitsProxy(): boolean;
   needs(): ReadonlySet<StemNeed>;

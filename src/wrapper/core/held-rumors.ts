@@ -21,6 +21,8 @@ export interface HeldRumor<Body> {
   successor: PeerId | undefined;
   /** The successor has been poked on a link, and has not answered. */
   isUnanswered: boolean;
+  /** This run has taken the rumor, and has passed it to nobody. A poke may arrive even if it ends in a refusal. */
+  isUnsent: boolean;
   /**
    * The peers that handed the rumor to this node as a proxy, or to which this node handed it. None of them is chosen as
    * its proxy again, so the rumor cannot circle for ever.

@@ -11,7 +11,7 @@ import { HeldRumors, type HeldLimits, type HeldRoute, type HeldRumor, type Walk 
 import { ProxySelector } from './proxy-selector.ts';
 
 /** A rumor that was held for proxy passing before a restart, as read from disk. */
-export type RestoredRumor<Body> = Omit<HeldRumor<Body>, 'from' | 'tried' | 'isToPass' | 'isUnanswered'> & {
+export type RestoredRumor<Body> = Omit<HeldRumor<Body>, 'from' | 'tried' | 'isToPass' | 'isUnanswered' | 'isUnsent'> & {
   readonly walk?: Walk;
   /** It was held in another network, or may have been. */
   readonly isForeign?: boolean;
@@ -85,6 +85,10 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
   get unhandedCount(): number {
     return this.held.all().filter((rumor) => this.isOwn(rumor) && (rumor.successor === undefined || rumor.isUnanswered))
       .length;
+  }
+
+  get unsentCount(): number {
+    return this.held.all().filter((rumor) => this.isOwn(rumor) && rumor.isUnsent).length;
   }
 
   get awaitsProxy(): boolean {

@@ -23,6 +23,7 @@ function rumorFrom(from: PeerId): HeldRumor<string> {
     delivered: false,
     isToPass: true,
     isUnanswered: false,
+    isUnsent: true,
   };
 }
 

@@ -43,16 +43,19 @@ export class StrandedReports {
   closing(): void {
     const { exchange, outbox, catchesUpAll } = this.#io;
     const { keepsRumors, friends, runner } = this.#port;
-    const held = (runner.peek(STEMS_PEEK) as StemsView | undefined)?.unhandedCount() ?? 0;
-    const count = catchesUpAll ? 0 : exchange.fates.unconfirmedCount + (outbox?.unconfirmed ?? 0) + held;
+    const stems = runner.peek(STEMS_PEEK) as StemsView | undefined;
+    const { fates } = exchange;
+    const count = catchesUpAll
+      ? 0
+      : fates.unconfirmedCount + (outbox?.unconfirmed ?? 0) + (stems?.unhandedCount() ?? 0);
     if (count === 0) return;
-    const isUnsent = exchange.fates.isRunUnsent || held > 0;
-    const isHasty = isUnsent && keepsRumors && !friends.isAlone() && !friends.hasBackedOff();
+    // A rumor that has left may lack only its acknowledgement.
+    const unsent = (fates.isRunUnsent ? fates.unsentCount : 0) + (stems?.unsentCount() ?? 0);
+    const isHasty = keepsRumors && !friends.isAlone() && !friends.hasBackedOff();
     const isUntaken = outbox?.isAboutToTake === true && count > outbox.unconfirmed;
-    this.#port.report({
-      type: 'event',
-      event: strandedEvent(isHasty || isUntaken ? 'closed-unheard' : 'closed', count),
-    });
+    const unheard = isUntaken ? count : isHasty ? unsent : 0;
+    if (count > unheard) this.#port.report({ type: 'event', event: strandedEvent('closed', count - unheard) });
+    if (unheard > 0) this.#port.report({ type: 'event', event: strandedEvent('closed-unheard', unheard) });
   }
 
   #report(stranded: Stranded): void {
@@ -67,10 +70,11 @@ export class StrandedReports {
   #codeOf(fate: Fate, peer: PeerId | undefined): StrandedCode {
     const { friends, keepsRumors, runner } = this.#port;
     if (peer !== undefined && friends.isBlocked(peer)) return 'blocked';
-    if (fate === 'no-member') return friends.isAlone() ? 'alone' : 'no-reader';
+    const unlessOffered = (code: StrandedCode): StrandedCode => (runner.traits.answersWatches ? 'on-watch' : code);
+    if (fate === 'no-member') return friends.isAlone() ? 'alone' : unlessOffered('no-reader');
     if (UNCONDITIONAL.has(fate)) return fate;
     if (!keepsRumors) return 'not-durable';
     if (fate === 'no-reader' && !this.#io.exchange.parts.log.isPublic && friends.isAlone()) return 'alone';
-    return runner.traits.answersWatches ? 'on-watch' : fate;
+    return unlessOffered(fate);
   }
 }
