@@ -101,11 +101,19 @@ export function falseAlarms(ledger: Ledger): readonly string[] {
   });
 }
 
-function haveArrived(ledger: Ledger, author: Phone, { tick, peer }: Report): boolean {
+function haveArrived(ledger: Ledger, author: Phone, { tick, peer, code }: Report): boolean {
   const isDue = (line: Message): boolean =>
     peer === undefined || author.policies(line.tick, line.tick).some((one) => admits(one, 'tell', peer.person, line));
   const isReader = (phone: Phone): boolean => (peer === undefined ? phone !== author : phone.person === peer.person);
+  // This code says that the lines need a further start, and not that they are lost.
+  const until = code === 'closed-unheard' ? (author.openings.find((at) => at > tick) ?? Infinity) : Infinity;
+  // A line whose write fails only after the report is in its count, and does reach nobody.
+  const wasBeingWritten = (line: Message): boolean => {
+    const failure = author.reports.find((one) => one.name === 'store-failed' && one.tick > line.tick);
+    return failure !== undefined && failure.tick > tick && (failure.atMs ?? Infinity) < line.atMs + SECOND;
+  };
   return ledger.messages
-    .filter((one) => one.kind === 'line' && one.by === author && one.state !== 'refused' && one.tick < tick)
-    .every((line) => !isDue(line) || [...line.holders.keys()].some(isReader));
+    .filter((one) => one.kind === 'line' && one.by === author && one.tick < tick)
+    .filter((line) => line.state !== 'refused' || wasBeingWritten(line))
+    .every((line) => !isDue(line) || [...line.holders].some(([phone, at]) => at < until && isReader(phone)));
 }
