@@ -10,6 +10,7 @@ import {
   type Bowl,
   type GossipApp,
   type HearsayNode,
+  type Logger,
   type NodeEvent,
   type PeerId,
 } from '../../../src/index.ts';
@@ -67,6 +68,7 @@ export interface Program {
   readonly agent?: Agent;
   readonly listens?: boolean;
   readonly network?: string;
+  readonly logger?: Logger;
   readonly limits?: NonNullable<TestOptions['limits']>;
   readonly [option: string]: unknown;
 }
@@ -117,8 +119,8 @@ export class Person {
     const note = (event: AgentEvent | NodeEvent): unknown =>
       process.isKilled || this.events.push('type' in event ? ({ ...event, name: event.type } as AgentEvent) : event);
     const bootstrap = this.contacts.map((one) => one.#remains.listen);
-    const { limits = {}, network } = this.program;
-    const options = { bootstrap, limits, ...(network && { network }), [PROBLEMS]: {} };
+    const { limits = {}, network, logger } = this.program;
+    const options = { bootstrap, limits, ...(network && { network }), ...(logger && { logger }), [PROBLEMS]: {} };
     const start = async (): Promise<void> => {
       this.node = await this.#circle.node(process.host, { ...this.#remains, store: this.disk }, options);
       this.node.events$.subscribe(note);
@@ -133,6 +135,7 @@ export class Person {
     const { form, marks: changed, handle, agent, listens, ...config } = this.program;
     delete config.limits;
     delete config.network;
+    delete config.logger;
     const process = this.#process;
     const rules = Object.entries({ line: { schema: String }, ...changed }).filter(([, rule]) => rule !== undefined);
     const events = Object.fromEntries(rules);
@@ -184,7 +187,7 @@ export class Person {
     memory.stall(this.host);
     for (const other of this.#circle.people) memory.cut(this.host, other.host);
     this.disk = await copy;
-    await this.close();
+    await this.close().catch(() => undefined);
     printed.length = length;
   }
 

@@ -1,5 +1,5 @@
 /** What a close does with the events that are still in an app's queue. */
-import { afterEach, describe, expect, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { map, NEVER, of, Subject } from 'rxjs';
 import { defineMarks, save, type Bowl, type Effect } from '../../../src/index.ts';
 import { circleOf, lines, printed, type Program, type Scene } from './circle.ts';
@@ -110,12 +110,28 @@ describe('a burst of events on a slow computer', () => {
   });
 });
 
-test("a write that fails after the app's streams have ended is printed", async () => {
-  const { circle, ann } = await circleOf('ann-bob', { ann: { limits: { closeTimeoutMs: 50, handlerTimeoutMs: 50 } } });
-  ann.disk.beforeWrite = () => circle.nap(2_000).then(() => Promise.reject(new Error('full')));
-  ann.send('last');
-  await ann.close();
-  expect(printed.filter((line) => line.includes('store-failed'))).toHaveLength(1);
+describe("a write that fails after the app's streams have ended", () => {
+  async function lastLine(program: Program = {}) {
+    const limits = { closeTimeoutMs: 50, handlerTimeoutMs: 50 };
+    const { circle, ann } = await circleOf('ann-bob', { ann: { limits, ...program } });
+    ann.disk.beforeWrite = () => circle.nap(2_000).then(() => Promise.reject(new Error('full')));
+    ann.send('last');
+    return ann;
+  }
+
+  test("is printed, and fails the node's close", async () => {
+    const ann = await lastLine();
+    await expect(ann.close()).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+    expect(printed.filter((line) => line.includes('store-failed'))).toHaveLength(1);
+  });
+
+  test('reaches the logger', async () => {
+    const logger = { debug: jest.fn(), info: jest.fn(), warn: jest.fn(), error: jest.fn() };
+    const ann = await lastLine({ logger });
+    await ann.close().catch(() => undefined);
+    const fields = expect.objectContaining({ agent: 'chat', code: 'HEARSAY_STORE_FAILED' });
+    expect(logger.error).toHaveBeenCalledWith(fields, 'store-failed');
+  });
 });
 
 test('`received$` has the messages whose deliveries take longer to write than `closeTimeoutMs`', async () => {
