@@ -1,9 +1,8 @@
 /** The names of a node's options. They have their own file, so that `tabNode` checks them before a node loads. */
 import { expectOptions } from '../base/argument-checks.ts';
 import { refuseRemovedOptions } from '../base/removed-options.ts';
-import type { NodeOptions } from './options.ts';
 
-const KNOWN: readonly (keyof NodeOptions)[] = [
+const KNOWN = [
   'dir',
   'wait',
   'allowGroupAccess',
@@ -37,7 +36,7 @@ const KNOWN: readonly (keyof NodeOptions)[] = [
 ];
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` for an unknown or removed option */
-export function expectNodeOptions(given: NodeOptions): void {
+export function expectNodeOptions(given: object): void {
   refuseRemovedOptions('createNode', given);
   expectOptions(given, KNOWN);
 }

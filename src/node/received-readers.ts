@@ -66,9 +66,10 @@ export class ReceivedReaders {
     store.writeMeta(key, new Uint8Array(0));
   }
 
+  /** The waiting messages follow in a microtask, so that all subscribers of this turn get them. */
   subscribe(subscriber: Subscriber<Rumor>): void {
     this.#taken.subscribe(subscriber);
-    this.#inbox?.release();
+    void Promise.resolve().then(() => this.#inbox?.release());
   }
 
   /** A run has begun. Its first deliveries may precede this call. */

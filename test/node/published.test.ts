@@ -31,7 +31,7 @@ describe('published$', () => {
     expect(await passed).toMatchObject({ data: 'by way of bob', sent: [], refused: [], passed: true });
   });
 
-  test('published$ says when the app has published or received the same data before', async () => {
+  test('published$ says when the app has received the same data before', async () => {
     const network = new TestNetwork();
     const [ann, bob] = [await network.node('ann'), await network.node('bob')];
     const [atAnn, atBob] = [
@@ -45,9 +45,8 @@ describe('published$', () => {
     atBob.published$.subscribe(({ known }) => fromBob?.push(known));
     await atAnn.poke('say', 'ok');
     await heard;
-    await atAnn.poke('say', 'ok');
     await atBob.poke('say', 'ok');
-    expect([fromAnn, fromBob]).toEqual([[false, true], [true]]);
+    expect([fromAnn, fromBob]).toEqual([[false], [true]]);
   });
 
   test('published$ lists pals that are not allowed to hear us', async () => {

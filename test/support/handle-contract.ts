@@ -29,9 +29,8 @@ function list() {
 /** Each form, with the event that its first start emits here. */
 export const FORMS: Record<string, { readonly startEvent?: string; wrap(): Wrapped }> = {
   marks: {
-    startEvent: 'events-not-shared',
     wrap: () => ({
-      agent: withGossip(new EventTarget() as Agent, { marks: defineMarks({ add: String }) }),
+      agent: withGossip({}, { marks: defineMarks({ add: String }) }),
       change: publish,
     }),
   },

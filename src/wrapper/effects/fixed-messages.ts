@@ -10,7 +10,7 @@ import { copyEmission } from '../../marks/deep-copy.ts';
 import { madeOf, ruleOf, type MarkCodec } from '../../marks/define-marks.ts';
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { snapshotOf } from '../events/snapshot-of.ts';
-import { chooseAtReturn, chooseNow } from './chosen-audience.ts';
+import { chooseAtReturn, chooseNow, namesReaders } from './chosen-audience.ts';
 import { mapStream } from './transform-handler-effects.ts';
 
 /** An Observable's emissions need no wait, since they queue behind the earlier calls. */
@@ -46,7 +46,7 @@ function held(emission: Emission, marks: MarkCodec, bowl: Bowl): Emission | Prom
 function fixed(emission: Emission, marks: MarkCodec, waits: boolean): Emission {
   if (typeof emission === 'function') return (bowl) => fixed(emission(bowl), marks, false) as readonly Effect[];
   const needsFix = (effect: Effect): effect is FactEffect =>
-    isMessageOrAnswer(effect) && (waits || ruleOf(marks, effect.mark)?.audience !== undefined);
+    isMessageOrAnswer(effect) && (waits || namesReaders(effect) || ruleOf(marks, effect.mark)?.audience !== undefined);
   const effects = listOf(emission);
   return effects.some(needsFix) ? effects.map((one) => (needsFix(one) ? fixedMessage(one, marks) : one)) : emission;
 }

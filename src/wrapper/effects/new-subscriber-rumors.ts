@@ -10,6 +10,7 @@ import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { Body, EncodedRumor } from '../rumor/decode-body.ts';
 import type { Answer, AnswerReach } from '../saved/answer-reach.ts';
 import type { SpentMarks } from '../saved/spent-marks.ts';
+import { audienceOf } from './chosen-audience.ts';
 import { encoderOf } from './encode-again.ts';
 
 /** An upper bound on the bytes that the exchange adds to each rumor that it queues for a new subscriber. */
@@ -68,7 +69,8 @@ export class NewSubscriberRumors {
    * @param effect with `hops: 0`, the subscriber gets the rumor whatever the seen-set says, and does not forward it
    * @returns `undefined` if the rumor is dropped, because it is too large, invalid, unknown, or by a blocked author
    */
-  add(encode: () => EncodedRumor | undefined, { mark, hops, isOwn = false }: FactEffect): Answer | undefined {
+  add(encode: () => EncodedRumor | undefined, effect: FactEffect): Answer | undefined {
+    const { mark, hops, isOwn = false } = effect;
     try {
       const rumor = encode();
       if (rumor === undefined) return undefined;
@@ -77,7 +79,8 @@ export class NewSubscriberRumors {
       const { marks, reach, spent } = this.#settings;
       const seen = hops === 0 ? undefined : this.#bowl.seen(rumor.id);
       const answer: Answer = { type: 'FirstAnswerGiven', to: this.to, ...rumor, seen };
-      const known = reach === undefined ? seen && answer : reach.recall(answer, isOwn, marks, this.#bowl);
+      const offer = { isOwn, to: audienceOf(effect, marks)?.to };
+      const known = reach === undefined ? seen && answer : reach.recall(answer, offer, marks, this.#bowl);
       if (known === undefined && !isOwn && spent?.refuses(mark, by !== undefined, this.#bowl) === true)
         throw unknownAnswer(mark);
       return { ...(known ?? answer), body: this.#queued(rumor) };

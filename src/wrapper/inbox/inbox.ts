@@ -41,8 +41,11 @@ export interface Listeners {
   readonly isPolled: boolean;
   has(mark: Mark): boolean;
   hasAny(): boolean;
-  /** Must not throw. @param isRestored the message was delivered in an earlier run */
-  take(message: Rumor, isRestored: boolean): void;
+  /**
+   * Must not throw or reject. The next message waits for a promise.
+   * @param isRestored the message was delivered in an earlier run
+   */
+  take(message: Rumor, isRestored: boolean): Promise<void> | void;
 }
 
 export interface InboxContext extends Pick<Bowl, 'trust' | 'group'> {
@@ -95,6 +98,8 @@ export class Inbox implements LogGate {
   #takenMs: number;
   #knownState: LogGate['state'] = 'open';
   #isReleasing = false;
+  /** Set while a listener's promise is pending. */
+  #isBusy = false;
   #hasEnded = false;
 
   constructor(context: InboxContext, listeners: Listeners) {
@@ -135,13 +140,13 @@ export class Inbox implements LogGate {
   /** Keeps a message that must wait. Otherwise the caller hands it over, and the earlier ones have gone ahead. */
   holds(message: Rumor): boolean {
     if (this.#queues.size + this.#dropped.size > 0) this.release();
-    if (this.#next() === undefined && this.#listeners.has(message.mark)) {
+    if (!this.#isBusy && this.#next() === undefined && this.#listeners.has(message.mark)) {
       this.#heard.add(message.mark);
       return false;
     }
     const number = (this.#lastNumber += 1);
     const isSaved = this.#host.isStored && needsListener(message);
-    const saving = isSaved ? saveMessage(number, message, this.#host.isDiscreet()) : undefined;
+    const saving = isSaved ? saveMessage(number, message, this.#host.isDiscreet(), this.#context.marks) : undefined;
     const onDisk = saving === undefined ? 'nothing' : saving.isWhole ? 'whole' : 'count';
     const queue = this.#push({ number, message, bytes: sizeOf(message.data), onDisk, isRestored: false });
     this.#commit([...(saving === undefined ? [] : [saving.effect]), ...this.#trim(queue)]);
@@ -204,6 +209,7 @@ export class Inbox implements LogGate {
 
   /** A restored message may have ended the last process, so its attempt is counted on disk first. */
   #mayHandOver(queue: Queue): boolean {
+    if (this.#isBusy) return false;
     const { number, isRestored } = oldestOf(queue);
     if (!isRestored) return true;
     if (this.#trial?.number === number) return this.#trial.isSaved;
@@ -234,9 +240,17 @@ export class Inbox implements LogGate {
     this.#heard.add(queue.mark);
     this.#takenMs = this.#context.clock.now();
     if (isRestored) this.#trial = undefined;
+    let taken: Promise<void> | void = undefined;
     if (attempts >= MAX_CRASHES) this.#report(poisonEvent(attempts, { id: message.id }, message.src));
-    else if (!this.#dropsAsBlocked(message)) this.#listeners.take(message, isRestored);
-    this.#commit(isRestored ? [...forgetEntry(entry), forget(TRIAL_KEY)] : forgetEntry(entry));
+    else if (!this.#dropsAsBlocked(message)) taken = this.#listeners.take(message, isRestored);
+    const done = (): void => this.#commit(isRestored ? [...forgetEntry(entry), forget(TRIAL_KEY)] : forgetEntry(entry));
+    if (taken === undefined) return done();
+    this.#isBusy = true;
+    void taken.then(() => {
+      this.#isBusy = false;
+      if (!this.#hasEnded) done();
+      this.release();
+    });
   }
 
   #dropsAsBlocked(message: Rumor): boolean {

@@ -4,14 +4,15 @@ import { ruleOf, type MarkCodec } from '../../marks/define-marks.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { schemaInputOf } from '../../marks/schema-inputs.ts';
 import { validate } from '../../marks/schema-validation.ts';
+import { isCopy } from '../effects/is-copy.ts';
 import { UNKNOWN_SENDER } from '../inner-agent.ts';
 
 /** Outside `/~/gossip/`, which an app in a group does not see. The rest of a key is the message's number. */
 const PREFIX = '/~/inbox/message/';
 
 /**
- * `data`: `bytes` encode the data, which are `undefined` without them. `input`: they encode the input of the schema,
- * whose output is not plain. `lost`: `incoming` has made data that are not plain, so only a report is possible.
+ * `input`: `bytes` encode an input of the schema, so that an update's schema judges them. `data`: they encode data that
+ * the schema would not make again, which are `undefined` without them. `lost`: `incoming` has made data that are not plain, so only a report is possible.
  */
 interface Content {
   readonly form: 'data' | 'input' | 'lost';
@@ -35,31 +36,40 @@ export function saveMessage(
   number: number,
   { id, mark, data, hops, src, by, person }: Rumor,
   isDiscreet: boolean,
+  marks: MarkCodec,
 ): { readonly effect: Effect; readonly isWhole: boolean } {
-  const content = contentOf(data);
+  const content = contentOf(data, (input) => isCopy(parsed(marks, mark, input)?.data, data));
   const saved = { id, mark, hops, src: isDiscreet ? UNKNOWN_SENDER : src, by, person, ...content };
   return { effect: save(keyOf(number), saved), isWhole: content.form !== 'lost' };
+}
+
+export function isKey(key: string): boolean {
+  return key.startsWith(PREFIX);
 }
 
 /** Oldest first. */
 export function restoreMessages(saved: ReadonlyMap<string, unknown>, marks: MarkCodec): readonly Restored[] {
   return [...saved.keys()]
-    .filter((key) => key.startsWith(PREFIX))
-    .map((key) => {
-      const { form, bytes, ...fields } = saved.get(key) as SavedMessage;
-      const found = form === 'input' ? parsed(marks, fields.mark, dataIn(bytes)) : { data: dataIn(bytes) };
-      const message = form === 'lost' ? undefined : found && { ...fields, ...found };
-      return { number: Number(key.slice(PREFIX.length)), message };
-    })
+    .filter(isKey)
+    .map((key) => ({ number: Number(key.slice(PREFIX.length)), message: restoreMessage(saved.get(key), marks) }))
     .sort((one, other) => one.number - other.number);
 }
 
-function contentOf(data: unknown): Content {
+export function restoreMessage(value: unknown, marks: MarkCodec): Restored['message'] {
+  const { form, bytes, ...fields } = value as SavedMessage;
+  const found = form === 'input' ? parsed(marks, fields.mark, dataIn(bytes)) : { data: dataIn(bytes) };
+  return form === 'lost' ? undefined : found && { ...fields, ...found };
+}
+
+/** @param isMadeOf whether the schema makes the data of an input */
+function contentOf(data: unknown, isMadeOf: (input: unknown) => boolean): Content {
   if (data === undefined) return { form: 'data' };
   const bytes = encoded(data);
-  if (bytes !== undefined) return { form: 'data', bytes };
-  const input = encoded(schemaInputOf(data));
-  return input === undefined ? { form: 'lost' } : { form: 'input', bytes: input };
+  const given = schemaInputOf(data);
+  // `incoming` may have changed plain data in place.
+  const input = given !== undefined && (bytes === undefined || isMadeOf(given)) ? encoded(given) : undefined;
+  if (input !== undefined) return { form: 'input', bytes: input };
+  return bytes === undefined ? { form: 'lost' } : { form: isMadeOf(data) ? 'input' : 'data', bytes };
 }
 
 function encoded(value: unknown): Uint8Array | undefined {

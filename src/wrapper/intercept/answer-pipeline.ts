@@ -5,7 +5,7 @@
 import type { Effect, FactEffect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
-import { chooseNow, withChoiceOf } from '../effects/chosen-audience.ts';
+import { chooseNow, namesReaders, withChoiceOf } from '../effects/chosen-audience.ts';
 import { answerTo } from '../effects/new-subscriber-rumors.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { factOf, messageOf } from './message-forms.ts';
@@ -96,6 +96,7 @@ export class AnswerPipeline {
       const { signature, ...unsigned } = answer;
       const isUnchanged =
         signature !== undefined &&
+        !namesReaders(message) &&
         answer.mark === message.mark &&
         fingerprintOf(answer.data) === fingerprintOf(message.data);
       const effect = isUnchanged ? { ...answer } : { ...unsigned, ...factOf(message, [], message.hops ?? answer.hops) };

@@ -7,10 +7,19 @@ export function messageOf({ mark, data: given, hops }: Message, data: unknown = 
   return { mark, data, ...(hops !== undefined && { hops }) };
 }
 
+/** A `to` is kept, so that it is refused. */
 export function factOf(
   message: Message,
   paths: readonly string[],
   hops: number | undefined = message.hops,
 ): FactEffect {
-  return { type: 'fact', paths, mark: message.mark, data: message.data, ...(hops !== undefined && { hops }) };
+  const { mark, data } = message;
+  return {
+    type: 'fact',
+    paths,
+    mark,
+    data,
+    ...(hops !== undefined && { hops }),
+    ...('to' in message && { to: message.to }),
+  };
 }

@@ -10,6 +10,8 @@ import type { Message } from './operator-types.ts';
 export interface Origin {
   /** `undefined` if the output may stem from any input so far. */
   readonly input: Message | undefined;
+  /** Set for a batch that spreads `input`: all the inputs that it was made of. */
+  readonly members?: readonly Message[];
 }
 
 export interface Traced {
@@ -54,6 +56,11 @@ export class Step {
         return operator.call(subscriber, source);
       },
     });
+  }
+
+  /** The value that a step like `map` is handling. One like `mergeMap` may be taking a list apart. */
+  get mapped(): unknown {
+    return this.#isMap && !this.#hasHadWork ? this.#current?.input.value : undefined;
   }
 
   /** Notes an output. @returns the origin of the current input, if the output is certain to stem from it */

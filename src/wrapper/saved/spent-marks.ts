@@ -12,8 +12,8 @@ import { ruleOf, rulesOf, type MarkCodec } from '../../marks/define-marks.ts';
 
 /** Up to 0.12, only a message for a label set a flag. */
 const PREFIX = '/~/gossip/labelled/';
-/** Present once the flags cover the app's whole past. */
-const COMPLETE_KEY = '/~/gossip/flags-complete';
+/** The marks whose flags cover the app's whole past. */
+const COVERED_KEY = '/~/gossip/covered-marks';
 
 type Flag = true | 'signed';
 
@@ -24,12 +24,31 @@ export class SpentMarks {
     this.#marks = marks;
   }
 
-  /** Up to 0.12, nothing recorded the data under `repeat` or `signed`, so any of them may be spent. */
+  /**
+   * Up to 0.12, nothing recorded the data under `repeat` or `signed`, so any of them may be spent. A mark that an update
+   * adds may be the new name of any other.
+   */
   start(isFirst: boolean, bowl: Bowl): void {
-    if (bowl.saved.has(COMPLETE_KEY)) return;
-    const unrecorded = [...(rulesOf(this.#marks) ?? [])].filter(([, { repeat, signed }]) => repeat === true || signed);
-    const flags = unrecorded.flatMap(([mark, { signed }]) => this.#raise(mark, signed ? 'signed' : true, bowl));
-    commit([...(isFirst ? [] : flags), save(COMPLETE_KEY, true)], bowl);
+    const rules = [...(rulesOf(this.#marks) ?? [])];
+    const covered = bowl.saved.get(COVERED_KEY) as readonly Mark[] | undefined;
+    const added = rules.filter(([mark]) => covered?.includes(mark) !== true);
+    if (covered !== undefined && added.length === 0) return;
+    const earlier = [...bowl.saved.keys()].filter((key) => key.startsWith(PREFIX)).map((key) => bowl.saved.get(key));
+    const flags = added.flatMap(([mark, { repeat, signed }]) => {
+      if (covered !== undefined)
+        return earlier.length > 0 ? this.#raise(mark, earlier.includes(true) || 'signed', bowl) : [];
+      return !isFirst && (repeat === true || signed) ? this.#raise(mark, signed ? 'signed' : true, bowl) : [];
+    });
+    commit(
+      [
+        ...flags,
+        save(
+          COVERED_KEY,
+          rules.map(([mark]) => mark),
+        ),
+      ],
+      bowl,
+    );
   }
 
   /** Call it ahead of the handler, which may keep the message and then fail. */

@@ -6,9 +6,9 @@ import { circleOf, printed, type Scene } from './circle.ts';
 
 afterEach(() => void (printed.length = 0));
 
-async function noteThenSwitch(form: 'handlers' | 'agent', change: (one: Message) => Message, readsData = false) {
-  const audience = (text: string) => ({
-    to: [{ person: (readsData ? text.includes('Bob') : isBobSelected) ? bob.id : cat.id }],
+async function noteThenSwitch(form: 'handlers' | 'agent', change: (one: Message) => Message) {
+  const audience = () => ({
+    to: [{ person: isBobSelected ? bob.id : cat.id }],
   });
   const outgoing = concatMap((one: Message) => circle.nap(100).then(() => change(one)));
   let isBobSelected = true;
@@ -28,18 +28,12 @@ describe.each(['handlers', 'agent'] as const)('with %s', (form) => {
   test('a changed note keeps the readers of its call', async () => {
     const { ann, bob, cat } = await noteThenSwitch(form, (one) => ({ ...one, data: trimmed(one) }));
     expect([bob.heard, cat.heard]).toEqual([['for Bob', 'again for Bob'], ['for Cat']]);
-    expect([ann.named('audience-unsure'), printed]).toEqual([[], []]);
+    expect([ann.named('failed'), printed]).toEqual([[], []]);
   });
 
-  test('a changed note that cannot be traced goes to the present readers, and the node warns once', async () => {
-    const { ann, cat } = await noteThenSwitch(form, (one) => ({ mark: one.mark, data: trimmed(one) }));
-    expect(cat.heard).toEqual(['for Bob', 'again for Bob', 'for Cat']);
-    expect(ann.named('audience-unsure')).toMatchObject([{ detail: 'note' }]);
-    expect(printed).toEqual([expect.stringContaining('Put the readers into the data')]);
-  });
-
-  test('readers in the data need no trace, and cause no warning', async () => {
-    const { bob, cat } = await noteThenSwitch(form, (one) => ({ mark: one.mark, data: trimmed(one) }), true);
-    expect([bob.heard, cat.heard, printed]).toEqual([['for Bob', 'again for Bob'], ['for Cat'], []]);
+  test('a changed note that cannot be traced is refused', async () => {
+    const { ann, bob, cat } = await noteThenSwitch(form, (one) => ({ mark: one.mark, data: trimmed(one) }));
+    expect([bob.heard, cat.heard, ann.counted('failed')]).toEqual([[], [], 3]);
+    expect(printed).toEqual([expect.stringContaining('Emit `{ ...message, data }`')]);
   });
 });

@@ -105,13 +105,17 @@ describe('after a failed write', () => {
 
   test.each([
     ['passes them on', (one: Message) => one],
-    ['rebuilds them', ({ mark, data }: Message) => ({ mark, data })],
+    ['rebuilds them', ({ mark, data, id }: Message) => ({ mark, data, id: id! })],
   ])('an `incoming` that %s has each line saved once', async (_, change) => {
     expect((await savedAfterFailure(change)).saved).toEqual(lines(100));
   });
 
   test('the outputs of unknown origin are handed back, since their inputs may come again', async () => {
-    const { saved, bob } = await savedAfterFailure(({ mark, data }) => ({ mark, data: `${String(data)}!` }));
+    const { saved, bob } = await savedAfterFailure(({ mark, data, src }) => ({
+      mark,
+      data: `${String(data)}!`,
+      src: src!,
+    }));
     expect(saved).toEqual(lines(100).map((line) => `${line}!`));
     expect(bob.counted('operator-dropped')).toBeGreaterThan(0);
   });

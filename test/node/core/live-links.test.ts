@@ -1,5 +1,6 @@
 /** No link stays up while its messages stop in silence. */
 import { describe, expect, test } from '@jest/globals';
+import { first } from 'rxjs';
 import { AUTHOR, circleOf, FOLLOWER, OPEN } from './circle.ts';
 
 describe.each([
@@ -32,7 +33,7 @@ describe('under `durable: false`, `status.online`', () => {
     const waiting = { agent: { onWatch: () => admitted }, limits: { handlerTimeoutMs: 600_000 } };
     const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent', durable: false }, ann: waiting });
     expect(ann.app.status.online).toEqual([]);
-    ann.app.status$.subscribe(({ online }) => void (online.length > 0 && ann.app.publish('line', 'welcome')));
+    ann.app.status$.pipe(first(({ online }) => online.length > 0)).subscribe(() => ann.app.publish('line', 'welcome'));
     admit();
     await circle.pass(2_000);
     expect(bob.heard).toEqual(['welcome']);

@@ -117,7 +117,7 @@ describe('a node without a logger prints', () => {
 
   test('the end of an operator', async () => {
     const { circle, ann }: Scene = await circleOf('ann-bob', { ann: { outgoing: take(1) } });
-    await ann.say(lines(2));
+    await ann.say(lines(1));
     await circle.pass(1_000);
     expect(printed).toEqual([expect.stringMatching(/`outgoing` has completed.*`repeat\(\)`/)]);
   });

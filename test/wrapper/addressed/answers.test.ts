@@ -238,6 +238,15 @@ describe('an answer that repeats no known message', () => {
     expect(named(bob, 'answer-dropped').at(-1)).toMatchObject(HOPS_UNKNOWN);
   });
 
+  test('is refused under the new name that an update gives its mark', async () => {
+    const { table, ann, bob, cat } = await archivists({ rule: schema, sharing: { hops: 1 } });
+    await table.after(ann.app.poke('share', { text: 'of ann' }));
+    const marks = defineMarks({ renamed: schema });
+    await table.replace(bob, withGossip({ onWatch: () => marks.answer('renamed', { text: 'of ann' }) }, { marks }));
+    await table.after(befriend(bob.node, cat.node));
+    expect(named(bob, 'answer-dropped').at(-1)).toMatchObject({ peer: cat.id, ...HOPS_UNKNOWN });
+  });
+
   test('is refused if it may be an own message with `hops: 0` that `outgoing` has stamped', async () => {
     let stamp = 0;
     const outgoing = map((one: { data: Note }) => ({ ...one, data: { text: `${one.data.text} ${(stamp += 1)}` } }));

@@ -2,7 +2,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { delayWhen, from, map, Subject } from 'rxjs';
 import * as z from 'zod';
-import { defineMarks, fact, withGossip, type Agent, type PeerId } from '../../../src/index.ts';
+import { configure, defineMarks, fact, withGossip, type Agent, type PeerId } from '../../../src/index.ts';
+import { named } from '../../extensions/outbox/visitors.ts';
 import { befriend } from '../../support/nodes.ts';
 import { circleOf } from '../../node/core/circle.ts';
 import { FAMILY, NOTE, only, Table, type Note, type Player } from './table.ts';
@@ -30,6 +31,15 @@ describe('data', () => {
     expect(ann.got).toEqual(['a', 'b']);
   });
 
+  test('`to` beside them is refused', async () => {
+    const { table, bot, ann, cat } = await Table.seated();
+    const onPoke = () => ({ ...marks.invent('note', { text: 'secret', for: {} }), to: only(ann).to }) as never;
+    await table.replace(bot, withGossip({ onPoke }, { marks }));
+    await expect(table.until(bot.app.poke('say'))).rejects.toMatchObject({ field: 'to' });
+    await table.after();
+    expect([ann.got, cat.got]).toEqual([[], []]);
+  });
+
   test('a fact that a plain agent emits has the data of its emission', async () => {
     const { table, bot } = await Table.seated();
     const [counter, got] = [{ count: 0 }, [] as unknown[]];
@@ -40,6 +50,16 @@ describe('data', () => {
     await table.after(bot.app.poke('count'));
     expect(got).toEqual([{ count: 1 }, { count: 2 }]);
   });
+});
+
+test('a wider `tell` among the effects of a handler admits a friend to the later messages alone', async () => {
+  const { table, bot, cat } = await Table.seated();
+  const note = (text: string) => marks.invent('note', { text, for: {} });
+  const onPoke = () => [note('earlier'), configure({ tell: 'mutuals' }), note('later')];
+  await table.replace(bot, withGossip({ onPoke }, { marks, ...ONLY_FAMILY }));
+  await table.after(bot.app.poke('open'));
+  await table.pass(60_000);
+  expect(cat.got).toEqual(['later']);
 });
 
 describe('an `audience` that reads the selected chat', () => {
@@ -60,6 +80,22 @@ describe('an `audience` that reads the selected chat', () => {
     await expect(table.until(bot.app.poke('deal'))).rejects.toMatchObject({ value: 'readers-changed' });
     await table.after();
     expect([ann.got, cat.got]).toEqual([[], []]);
+  });
+
+  test('gives an answer of `onWatch` no other readers than its message had', async () => {
+    const { table, bot, ann, cat, select } = await selecting(() => ({}));
+    const chosen = select(ann);
+    const agent = { onWatch: () => history.map((text) => chosen.answer('note', { text } as Note, 'own')) };
+    const history: string[] = [];
+    ann.note = cat.note = { schema: z.object({ text: z.string() }) } as never;
+    await table.replace(bot, withGossip(agent, { marks: chosen }));
+    await table.after(bot.app.publish('note', { text: 'for Ann' }));
+    history.push('for Ann');
+    select(cat);
+    await table.replace(bot, withGossip(agent, { marks: chosen }));
+    await table.pass(60_000);
+    expect(cat.got).toEqual([]);
+    expect(named(bot, 'answer-dropped')).toMatchObject([{ peer: cat.id, error: { value: 'readers-changed' } }]);
   });
 
   test('runs at each emission', async () => {
@@ -114,6 +150,25 @@ describe.each(['link', 'outbox'] as const)('a message that waits in `outgoing` (
     await table.after(bot.say('earlier'), admit(bot, cat), bot.say('later'));
     await release();
     expect([ann.got, cat.got]).toEqual([['earlier', 'later'], ['later']]);
+  });
+
+  test.each<[string, (bot: Player, cat: Player) => Promise<unknown>]>([
+    ['parted', (bot, cat) => bot.node.pals.part(cat.id)],
+    ['blocked', (bot, cat) => bot.node.pals.block(cat.id)],
+    ['excluded', (bot) => bot.app.configure(ONLY_FAMILY)],
+  ])('is counted if it misses a friend who is %s meanwhile', async (value, bar) => {
+    const { table, bot, ann, cat, release } = await waiting({});
+    await table.after(bot.say('bye'), bar(bot, cat));
+    await release();
+    expect([ann.got, cat.got]).toEqual([['bye'], []]);
+    expect(named(bot, 'stranded')).toMatchObject([{ value, count: 1, peer: cat.id }]);
+  });
+
+  test('is counted if `hops` becomes 0 meanwhile', async () => {
+    const { table, bot, ann, release } = await waiting({});
+    await table.after(bot.say('bye'), bot.app.configure({ hops: 0 }));
+    await release();
+    expect([ann.got, named(bot, 'stranded')]).toMatchObject([[], [{ value: 'paused', count: 1 }]]);
   });
 
   test('is refused if it names a friend who was blocked at its call', async () => {

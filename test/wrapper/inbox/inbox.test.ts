@@ -23,6 +23,55 @@ async function afterLines(count: number, program: Program): Promise<Scene> {
   return scene;
 }
 
+describe('after an update, the unread messages', () => {
+  async function updated(program: Program): Promise<Scene> {
+    const scene = await afterLines(3, { form: 'emitter' });
+    await scene.bob.close();
+    await scene.bob.start({ listens: true, ...program });
+    await scene.circle.pass(5_000);
+    return scene;
+  }
+
+  test('reach a new `onAgent`, once', async () => {
+    const { circle, bob } = await updated({ form: 'agent', marks: { line: { schema: String, repeat: true } } });
+    await bob.close();
+    await bob.start();
+    await circle.pass(5_000);
+    expect(bob.heard).toEqual(lines(3));
+  });
+
+  test('pass the new schema', async () => {
+    const schema = z
+      .string()
+      .refine((line) => line !== 'line 1')
+      .toUpperCase();
+    const { bob } = await updated({ marks: { line: { schema } } });
+    expect([bob.heard, bob.counted('lagged')]).toEqual([['LINE 0', 'LINE 2'], 1]);
+  });
+
+  test('reach a handler that waits one at a time, and ahead of a later one', async () => {
+    const ends: (() => void)[] = [];
+    const handle = () => new Promise<void>((end) => ends.push(end));
+    const { circle, ann, bob } = await updated({ form: 'handlers', handle });
+    await ann.say('later');
+    for (let left = 4; left > 0; left -= 1) {
+      await circle.pass(1_000);
+      expect(ends).toHaveLength(1);
+      ends.pop()!();
+    }
+    await circle.pass(1_000);
+    expect(bob.heard).toEqual([...lines(3), 'later']);
+  });
+});
+
+test('all who subscribe to `received$` in one turn get the waiting messages', async () => {
+  const { circle, bob } = await afterLines(2, { form: 'bare' });
+  const got: unknown[][] = [[], []];
+  for (const list of got) bob.app.received$.subscribe(({ data }) => list.push(data));
+  await circle.pass(1_000);
+  expect(got).toEqual([lines(2), lines(2)]);
+});
+
 describe.each(['bare', 'emitter'] as const)('while nobody listens to an app of the form `%s`', (form) => {
   test.each(['close', 'kill'] as const)('its messages outlast a %s, and come once and in order', async (end) => {
     const { circle, ann, bob } = await afterLines(8, { form, limits: SMALL });

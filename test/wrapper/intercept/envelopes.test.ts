@@ -5,7 +5,7 @@ import { defineMarks, withGossip, type Bowl } from '../../../src/index.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
 import { circleOf } from '../../node/core/circle.ts';
-import { NOTE, only, Table, type Note, type Player } from '../addressed/table.ts';
+import { FAMILY, NOTE, only, Table, type Note, type Player } from '../addressed/table.ts';
 
 const texts = (all: readonly Message[]): string => all.map(({ data }) => (data as Note).text ?? data).join('+');
 const refusals = (player: Player) => named(player, 'failed').map((event) => 'error' in event && event.error);
@@ -54,6 +54,50 @@ describe('`outgoing`', () => {
     await expect(table.until(bot.whisper('secret', only(ann)))).rejects.toMatchObject({ value: 'readers-changed' });
     await table.after();
     expect([ann.got, cat.got]).toEqual([[], []]);
+  });
+
+  const spread = rx.pipe(
+    rx.bufferCount<Message>(2),
+    rx.map((all) => ({ ...all[0]!, data: { ...(all[0]!.data as Note), text: texts(all) } })),
+  );
+
+  test.each([
+    ['readers', (ann: Player) => only(ann)],
+    ['hop limits', () => ({ hops: 0 })],
+  ])('is refused a batch of different %s, although it spreads a member', async (_, narrow) => {
+    const { table, bot, ann, cat } = await seatedWith(spread);
+    await table.after(bot.whisper('public', {}));
+    await expect(table.until(bot.whisper('secret', narrow(ann)))).rejects.toMatchObject({ value: 'readers-changed' });
+    await table.after();
+    expect([ann.got, cat.got]).toEqual([[], []]);
+  });
+
+  test.each(['part', 'meet'] as const)('sends a batch across a %s to those who may read all of it', async (change) => {
+    const { table, bot, ann, cat } = await seatedWith(spread);
+    const { pals } = bot.node;
+    await table.after(...[ann, ...(change === 'part' ? [cat] : [])].map(({ id }) => pals.meet(id, ['family'])));
+    await table.after(bot.whisper('a', FAMILY), pals[change](cat.id, ['family']), bot.whisper('b', FAMILY));
+    expect([ann.got, cat.got]).toEqual([['a+b'], []]);
+    expect(named(bot, 'stranded')).toMatchObject([{ value: 'batched', peer: cat.id }]);
+  });
+
+  test('may take a list of different readers apart', async () => {
+    const marked = (one: Message) => ({ ...one, data: { ...(one.data as Note), text: `${texts([one])}!` } });
+    const { table, bot, ann, cat } = await seatedWith(
+      rx.pipe(
+        rx.bufferCount<Message>(2),
+        rx.mergeMap((all) => all.map(marked)),
+      ),
+    );
+    await table.after(bot.whisper('a', {}), bot.whisper('b', only(ann)));
+    expect([ann.got, cat.got]).toEqual([['a!', 'b!'], ['a!']]);
+  });
+
+  test('is refused a `to` beside the data', async () => {
+    const { table, bot, cat } = await seatedWith(rx.map((one: Message) => ({ ...one, to: [{ label: 'family' }] })));
+    await expect(table.until(bot.say('secret'))).rejects.toMatchObject({ field: 'to' });
+    await table.after();
+    expect(cat.got).toEqual([]);
   });
 
   test('lifts no hop limit of an `audience`', async () => {

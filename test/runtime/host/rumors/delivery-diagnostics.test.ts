@@ -157,6 +157,8 @@ describe('node.links and node.metrics', () => {
     const arrived = next(atBob.received$);
     await say(atAnn, 'hi');
     await arrived;
+    // A subscriber gets a message ahead of its write, and this call follows that write.
+    await atBob.configure({});
     const [[toBob], [toAnn]] = [ann.links(), bob.links()];
     expect(toBob).toEqual({
       peer: bob.id,
