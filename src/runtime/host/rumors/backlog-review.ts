@@ -17,24 +17,25 @@ export class BacklogReview {
   /**
    * @param after a new backlog begins after the rumor with this number
    * @param only the one peer whose standing may have changed
+   * @param changedAt the number of the last rumor before the change, if the log has later ones
    */
-  run(standingOf: (peer: PeerId) => Standing, after: number, only?: PeerId): void {
+  run(standingOf: (peer: PeerId) => Standing, after: number, only?: PeerId, changedAt?: number): void {
     const { exchange, outbox } = this.#io;
     const known = only ?? [...this.#port.known(), ...[...exchange.peers.all()].map(({ id }) => id as PeerId)];
     const ids = [...new Set([known].flat())].filter((id) => id !== OUTBOX || outbox === undefined);
     const standings = ids.map((id) => [id, this.#port.isTarget(id) ? standingOf(id) : 'parted'] as const);
     // A friend's new device inherits from the removed one, so backlogs begin before any ends.
-    for (const [id, standing] of standings) if (standing === 'owed') this.#begin(id, after);
+    for (const [id, standing] of standings) if (standing === 'owed') this.#begin(id, changedAt ?? after, changedAt);
     exchange.fates.friends.together(() => {
       for (const [id, standing] of standings) if (standing !== 'owed') this.#end(id, standing);
     });
   }
 
-  #begin(id: PeerId, after: number): void {
+  #begin(id: PeerId, after: number, changedAt: number | undefined): void {
     const { backlogs, fates, last } = this.#io.exchange;
     const { clock, friends, runner } = this.#port;
     const known = this.#io.exchange.known(id);
-    if (known?.backlog === 'barred') backlogs.readmit(known);
+    if (known?.backlog === 'barred') backlogs.readmit(known, changedAt);
     if (!runner.traits.awaitsPals) return;
     if (backlogs.mayAwait(id)) {
       const pal = this.#io.exchange.peer(id, true);
