@@ -29,6 +29,8 @@ const PLACES: Readonly<Record<string, readonly [History['settings'], ...Step[]]>
   "an own message in The runner's queue": [
     { handlerOfBob: 'slow', eventsPerTurn: 2 },
     says('Ann', 300),
+    // A call passes a waiting handler, but no earlier poke.
+    now('Bob', { do: 'tick', briefMs: 1, unawaited: true }),
     says('Bob', 1, { unawaited: true }),
   ],
   'an own message in `outgoing`': [{ outgoingOfBob: 'delays' }, says('Bob', 50)],

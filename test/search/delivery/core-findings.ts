@@ -129,7 +129,7 @@ export const CORE_FINDINGS = {
     { do: 'block', by: 'Ann' },
     { do: 'block', by: 'Ann', burst: 6 },
   ),
-  'ended-incoming-drops': found('arrives', { incomingOfBob: 'ends' }, BURST),
+  'ended-incoming-drops': found('no-crash', { incomingOfBob: 'ends' }, BURST),
   'local-line-answered': found(
     'audience',
     { addressed: 'lines', formOfAnn: 'offering', outgoingOfAnn: 'local' },
@@ -225,12 +225,6 @@ export const CORE_FINDINGS = {
     { acceptOfCat: 'throws', maxPayloadBytes: 24_576 },
     { do: 'say', by: 'Bob', count: 6 },
     { do: 'say', by: 'Bob', bytes: 25_000 },
-  ),
-  'stream-ends-early': found(
-    'arrives',
-    { formOfBob: 'stream', writeMsOfBob: 500 },
-    at('Ann', 'say', { briefMs: 600 }),
-    at('Bob', 'closeApp'),
   ),
   'evicted-in-delivery-is-passed': {
     ...found(

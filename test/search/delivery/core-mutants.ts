@@ -8,6 +8,8 @@ const AUDIENCE = 'wrapper/effects/chosen-audience.ts';
 const TRUST_LAG = 'runtime/host/subscriptions/trust-lag.ts';
 const REACH = 'wrapper/saved/answer-reach.ts';
 const INBOX = 'wrapper/inbox/inbox.ts';
+/** An answer that the node does not recognise is also refused by its mark. */
+export const NOTHING_SPENT = ['wrapper/saved/spent-marks.ts', 'saved.get(PREFIX + mark)', NOTHING] as const;
 /** The calls of `node.pals` have a second wait for the apps' earlier calls. */
 const CHANGE_AT_ONCE = ['runtime/host/trust-order.ts', 'busy.length > 0', 'false'] as const;
 
@@ -206,7 +208,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [['wrapper/effects/addressing.ts', '!wasReader(id, past, bowl)', 'false']],
   },
   'ended-incoming-drops': {
-    fault: 'The lines that come after `incoming` has completed are acknowledged and lost.',
+    fault: 'The lines that come after `incoming` has completed fail, and do not come again.',
     rows: ['incoming=ends'],
     changes: [['wrapper/intercept/interception.ts', 'this.#host.suspendDeliveries()', NOTHING]],
   },
@@ -233,22 +235,27 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'local-line-answered': {
     fault: '`onWatch` sends a line to which `outgoing` gives no hops.',
     rows: ['outgoing=local'],
-    changes: [['wrapper/intercept/answer-pipeline.ts', 'message.hops === 0 && answer.hops !== 0', 'false']],
+    changes: [
+      ['wrapper/intercept/answer-pipeline.ts', 'message.hops === 0 && answer.hops !== 0', 'false'],
+      [REACH, 'this.#savedHops(sent, bowl)', '-1'],
+      [REACH, 'given !== sent', 'false'],
+      NOTHING_SPENT,
+    ],
   },
   'default-adds-hop': {
     fault: 'A default in the schema gives an answer a new id, and so another hop.',
     rows: ['byContent', 'schema'],
-    changes: [[REACH, 'idAsHeard(shown, marks, bowl)', 'id']],
+    changes: [[REACH, 'idAsHeard(shown, marks, bowl)', 'id'], NOTHING_SPENT],
   },
   'narrower-schema-adds-hop': {
     fault: 'An update that drops a field gives a saved line a new id, and so another hop.',
     rows: ['byContent', 'version=strict'],
-    changes: [[REACH, 'given !== sent', 'false']],
+    changes: [[REACH, 'given !== sent', 'false'], NOTHING_SPENT],
   },
   'volatile-answer-adds-hop': {
     fault: 'Under `durable: false`, a restart gives a saved line another hop.',
     rows: ['byContent'],
-    changes: [[REACH, '!isKnown && !isClaimed', 'true']],
+    changes: [[REACH, '!isKnown && !isClaimed', 'true'], NOTHING_SPENT],
   },
   'unknown-sender-is-self': {
     fault: "A line whose sender is no longer known has the node's own id as its `src`.",
@@ -284,7 +291,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'wider-schema-adds-hop': {
     fault: 'An update that keeps a field gives a saved line without hops a new id, and so a hop.',
     rows: ['byContent', 'version=strict'],
-    changes: [[REACH, 'idAsGiven(shown, marks, bowl)', 'sent']],
+    changes: [[REACH, 'idAsGiven(shown, marks, bowl)', 'sent'], NOTHING_SPENT],
   },
   'column-keeps-sender': {
     fault: "After a restart, a stranger's waiting lines come from the friend who has got that column since.",
@@ -295,10 +302,6 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: "A line that is too large is not reported after a friend's messages for which `accept` has thrown.",
     rows: ['maxPayloadBytes', 'accept=throws'],
     changes: [['node/running-app.ts', "name === 'bad-rumor'", 'false']],
-  },
-  'stream-ends-early': {
-    fault: 'A close ends `received$` while deliveries wait for the disk.',
-    changes: [['runtime/host/agent/agent-runner.ts', 'this.#state.isWritingDelivery', 'false']],
   },
   'evicted-in-delivery-is-passed': {
     fault: 'A proxy is passed a line that has left its log during the delivery, and takes it for new.',

@@ -12,7 +12,7 @@ export const POWER_FINDINGS = {
   'sends-before-sync': { ...found('synced', { powerCuts: true }, LAST_WORDS), seed },
   'forwards-before-sync': found('synced', QUIET_BOB, cutsBob(300)),
   'acknowledges-before-sync': found('accounted', { ...QUIET_BOB, hops: 1, handlerOfBob: 'slow' }, cutsBob(1_100)),
-  'emits-before-sync': found('once', { hops: 1, formOfBob: 'stream' }, cutsBob(300)),
+  'emits-before-sync': found('once', { hops: 1, formOfBob: 'handlers' }, cutsBob(300)),
   'confirms-before-sync': {
     promise: 'closing',
     seed: 3,

@@ -63,12 +63,6 @@ export const QUEUE_FINDINGS = {
     { formOfAnn: 'emitter', writeMsOfAnn: 500, closeTimeoutMsOfAnn: 50 },
     { do: 'say', by: 'Ann', briefMs: 1, failWrite: 1 },
   ),
-  'slow-write-ends-stream': found(
-    'arrives',
-    { formOfBob: 'stream', writeMsOfBob: 500, closeTimeoutMsOfBob: 50 },
-    at('Ann', 'say', { briefMs: 600 }),
-    leaves('Bob'),
-  ),
   'quarantine-unguarded': found('no-crash', { versionOfBob: 'without' }, ...UPDATE, CRASH_LOOP),
   'quarantine-overtaken': found(
     'order',
@@ -78,7 +72,7 @@ export const QUEUE_FINDINGS = {
     at('Bob', 'visit'),
   ),
   'line-overtakes-block': found('audience', {}, at('Ann', 'farewell')),
-  'returned-line-overtakes-block': found('audience', {}, at('Ann', 'farewell', { inHandler: true })),
+  'returned-line-overtakes-calls': found('order', {}, at('Ann', 'farewell', { inHandler: true })),
   'block-overtakes-goodbye': found('arrives', {}, at('Bob', 'farewell', { toAll: true })),
   'later-goodbyes-lost': found('arrives', {}, at('Bob', 'farewell', { toAll: true })),
   'bar-holds-up-everybody': found('arrives', SLOW_TURNS, at('Bob', 'farewell', { toAll: true })),

@@ -1,4 +1,5 @@
 /** Faults between the log and the app's code, which `--core` or `--sweep` finds. Most are as release 0.11 had them. */
+import { NOTHING_SPENT } from './core-mutants.ts';
 import type { Mutant } from './mutants.ts';
 
 const NOTHING = 'undefined';
@@ -124,8 +125,8 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['farewell'],
     changes: [[ORDER, 'app.barriers.awaitChange(this.#settled)', NOTHING]],
   },
-  'returned-line-overtakes-block': {
-    fault: 'The message that a handler returns overtakes a block which the handler has called.',
+  'returned-line-overtakes-calls': {
+    fault: 'The message that a handler returns overtakes the lines and the block that the handler has called for.',
     rows: ['inHandler=true'],
     changes: [['wrapper/effects/fixed-messages.ts', 'hostOf(bowl).order.earlierCalls()', NOTHING]],
   },
@@ -229,21 +230,10 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['block', 'handler=slow', 'open'],
     changes: [[EXCHANGE, 'Math.min(this.#handed, this.evictedDeliveries.savedTo)', 'this.#handed']],
   },
-  'slow-write-ends-stream': {
-    fault: 'A close that stops waiting for a write ends `received$` without the messages of that write.',
-    rows: ['form=stream', 'writeMs=500', 'closeTimeoutMs'],
-    changes: [
-      [
-        'node/shutdown-drain.ts',
-        'Promise.all(deliveries)',
-        'this.atMost((done) => void Promise.all(deliveries).then(done))',
-      ],
-    ],
-  },
   'observed-answer-adds-hop': {
     fault: 'Under `durable: false`, a restart gives a line that an Observable has saved another hop.',
     rows: ['byContent', 'handler'],
-    changes: [['wrapper/saved/answer-reach.ts', 'isStream(returned)', 'false']],
+    changes: [['wrapper/saved/answer-reach.ts', 'isStream(returned)', 'false'], NOTHING_SPENT],
   },
   'unread-blocked-uncounted': {
     fault: 'A block drops lines that wait for a subscriber of `received$` who never comes, without an event.',

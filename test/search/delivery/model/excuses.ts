@@ -69,6 +69,14 @@ const hasAddedObsolete = (phone: Phone, friend: Phone): boolean =>
 
 const ROWS = {
   ...CORE_EXCUSES,
+  'pushed-out': {
+    class: 'limit',
+    isTold: true,
+    manual: 'While nobody has listened, `unheard` reports the drops each time that their number doubles',
+    applies: ({ ledger: { settings }, reader, message, counted }) =>
+      (settings.maxUnread ?? settings.maxUnreadBytes) !== undefined &&
+      reportsOn(message, reader, ['unheard']).find((one) => new Set(counted.get(one)).add(message).size <= one.count),
+  },
   'reply-not-sent': {
     class: 'limit',
     manual: 'An own reply has a `state`: `waiting`, `left` or `failed`.',

@@ -64,6 +64,6 @@ export const INTAKE_BOUNDS = {
     ...OF_TARGETS,
     values: [0],
     load: [{ do: 'meet', by: 'Ann' }, { do: 'visit', by: 'Bob' }, BOB_ONLINE, ...QUOTE],
-    gauge: [ECHO_GUARD, 'this.#repeats.set(key, { count, atMs: nowMs })', 'count > MAX_REPEATS'],
+    gauge: [ECHO_GUARD, '(run.count + 1) % (MAX_REPEATS + 1)', 'value === 0'],
   },
 } as const;

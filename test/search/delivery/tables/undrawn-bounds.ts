@@ -126,6 +126,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'tree-follower MAX_UNDOABLE_CHANGES MAX_UNDO_RECORDS MAX_WITNESS_LENGTH',
     'trust-of MAX_CACHED',
     'version-replay MAX_MARKS',
+    'zod-promise-guard MAX_PARTS',
   ],
   'It is a range of a format, which no correct peer exceeds.': [
     'access-control MAX_OWN_POKE_BYTES',

@@ -71,8 +71,10 @@ export async function misuse(device: Device): Promise<unknown> {
 }
 
 /** An agent begins to publish by a timer. */
-export function tick(device: Device): unknown {
-  return isAgent(setupOf(device.world.settings, device.phone.person)) && device.call(device.app.poke('tick', TICKS));
+export function tick(device: Device, { unawaited }: Step): unknown {
+  if (!isAgent(setupOf(device.world.settings, device.phone.person))) return false;
+  const poked = device.app.poke('tick', TICKS);
+  return unawaited ? void poked.catch(() => undefined) : device.call(poked);
 }
 
 /** The handler ends its process at two lines in a row, and a supervisor starts it again. */

@@ -72,6 +72,8 @@ export class Device extends Computer {
   readonly greeted = new Set<string>();
   /** The numbers that `received$` has emitted, which stand for the saved state of a target. */
   readonly received = new Set<number>();
+  /** The lines on their way to an emitter's listeners, who learn no sender, and may get them in a later run. */
+  readonly underWay = new Map<number, { readonly src: string; readonly isAgain: boolean }>();
   /** The calls of the core's app, for a handler that awaits them. */
   readonly calls: (Promise<unknown> | undefined)[] = [];
   /** The changes of trust that have been called, and have not settled. */

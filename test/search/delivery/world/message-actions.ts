@@ -52,17 +52,17 @@ function publishLine(device: Device, step: Step, at: number): readonly [Message,
   return [message, app.publish(mark, data).then((id) => (device.lastLineId = id))];
 }
 
-/** The user says what a friend has just said, which the app may take for a loop. */
+/** The port hands back a changed line, which the app may take for a loop. */
 export async function quote(device: Device): Promise<unknown> {
   const { target, world, phone } = device;
   if (!(target instanceof EchoingPort) || !target.canQuote) return false;
   const message = world.ledger.write(phone, { kind: 'line', mark: 'line' });
   const emit = () => target.quote({ text: textOf(message.number) });
-  return write(device, message, emitted(device, message, emit, true));
+  return write(device, message, emitted(device, message, emit));
 }
 
 /** An event has no promise, so `published$` or `events$` must tell its fate. @returns whether it is published */
-async function emitted(device: Device, message: Message, emit: () => void, mayLoop = false): Promise<boolean> {
+async function emitted(device: Device, message: Message, emit: () => void): Promise<boolean> {
   const { app, world } = device;
   const reports: AgentEvent[] = [];
   const reporting = app.events$.subscribe((event) => reports.push(event));
@@ -79,7 +79,7 @@ async function emitted(device: Device, message: Message, emit: () => void, mayLo
   // An overflow takes the last events of a burst.
   const overflow = reports.reduce((sum, { value, count = 0 }) => sum + (value === 'queue-full' ? count : 0), 0);
   if (message.number + overflow >= world.ledger.messages.length) return false;
-  if (mayLoop && reports.some(({ name }) => name === 'echo-loop')) return false;
+  if (world.settings.MAX_REPEATS !== undefined && reports.some(({ name }) => name === 'echo-loop')) return false;
   throw reports.find(({ error }) => error)?.error ?? new Error(`${message.name} is neither published nor reported`);
 }
 
