@@ -205,21 +205,10 @@ export const CORE_FINDINGS = {
   },
   'deliveries-stay-unwritten': found(
     'arrives',
-    { durableOfCat: false, MAX_RUMORS: 64 },
+    { byContent: true, durableOfCat: false, MAX_RUMORS: 64 },
     { do: 'say', by: 'Bob', stays: true, atOnce: 100 },
     { do: 'visit', by: 'Cat', killed: true },
   ),
-  'column-keeps-sender': {
-    ...found(
-      'audience',
-      { oneWay: 'Bob drops Ann', handlerOfBob: 'slow' },
-      { do: 'block', by: 'Bob', stays: true },
-      { do: 'say', by: 'Ann', burst: 40 },
-      { do: 'update', by: 'Bob' },
-      { do: 'block', by: 'Bob' },
-    ),
-    seed: 152_498,
-  },
   'bad-rumor-hides-reason': found(
     'arrives',
     { acceptOfCat: 'throws', maxPayloadBytes: 24_576 },

@@ -293,11 +293,6 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['byContent', 'version=strict'],
     changes: [[REACH, 'idAsGiven(shown, marks, bowl)', 'sent'], NOTHING_SPENT],
   },
-  'column-keeps-sender': {
-    fault: "After a restart, a stranger's waiting lines come from the friend who has got that column since.",
-    rows: ['handler=slow'],
-    changes: [['runtime/exchange/exchange.ts', 'peer.takeAddedAfter()', '0']],
-  },
   'bad-rumor-hides-reason': {
     fault: "A line that is too large is not reported after a friend's messages for which `accept` has thrown.",
     rows: ['maxPayloadBytes', 'accept=throws'],

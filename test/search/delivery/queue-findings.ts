@@ -32,9 +32,8 @@ export const QUEUE_FINDINGS = {
   ),
   'queued-output-doubled': found(
     'once',
-    { ...SLOW_TURNS, formOfBob: 'handlers', handlerOfBob: 'slow', incomingOfBob: 'awaits' },
-    at('Ann', 'say', { count: 6, briefMs: 300 }),
-    { do: 'visit', by: 'Bob', fullDisk: true },
+    { formOfBob: 'handlers', handlerOfBob: 'slow', incomingOfBob: 'awaits' },
+    at('Ann', 'say', { atOnce: 4, othersFailWrite: 2 }),
   ),
   'rejected-call-leaves': found('once', { outgoingOfAnn: 'overtakes' }, at('Ann', 'say', { atOnce: 3, failWrite: 1 })),
   'close-drops-emissions': found('no-needless-loss', { handlerOfBob: 'emits' }, at('Bob', 'closeAtLine')),

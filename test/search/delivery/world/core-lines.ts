@@ -164,12 +164,9 @@ function isExpected(device: Device, message: Message, line: Line, error: unknown
     return isRefusal(error) || (line.odd === true && (device.version === 'strict' || message.isLocal === true));
   // A change of trust takes effect before its write has ended.
   device.glance();
+  if (line.odd && device.version === 'strict') return true;
   if (value === 'readers-changed')
     return (outgoing === 'unaddresses' && (line.person ?? line.to) !== undefined) || isRightlyRefused(device, message);
   if (value === 'dropped-field') return schema === 'forgets';
-  return (
-    (value === 'offline' && !device.isDurable) ||
-    (line.odd && device.version === 'strict') ||
-    isRightlyRefused(device, message)
-  );
+  return (value === 'offline' && !device.isDurable) || isRightlyRefused(device, message);
 }

@@ -19,7 +19,9 @@ export async function take(world: World, step: Step): Promise<void> {
   try {
     await (KINDS[step.do].needs === 'nothing' ? act(device, step) : visit(device, step));
   } catch (error) {
-    if (!isInjected(device, error)) world.failed('call-works', error);
+    // A step can start the app of another device.
+    const faulty = step.othersFailWrite === undefined ? [device] : world.devices;
+    if (!faulty.some((one) => isInjected(one, error))) world.failed('call-works', error);
     device.kill();
   }
   removeException();
