@@ -45,9 +45,11 @@ test('backlogs that end together leave no forwarder, and are printed', async () 
   expect([ann.told('stranded'), printed.length]).toEqual([['excluded 3', 'excluded 3'], 1]);
 });
 
-describe('an open app still offers its lines to a former friend', () => {
+describe.each(['broadcasts', 'addressed lines'])('an open app still offers its %s to a former friend', (kind) => {
   async function parted(): Promise<Scene> {
-    const scene = await circleOf('ann-bob', { all: { hear: 'anybody', tell: 'anybody', hops: 1 } });
+    const audience = () => (kind === 'broadcasts' ? {} : { to: [{ person: scene.bob.id }] });
+    const marks = { line: { schema: String, repeat: true, audience } };
+    const scene: Scene = await circleOf('ann-bob', { all: { hear: 'anybody', tell: 'anybody', hops: 1, marks } });
     await scene.bob.close();
     await scene.ann.say('open');
     await part(scene);
