@@ -68,8 +68,13 @@ export function checkCounted(ledger: Ledger, author: Phone, refuser?: Phone): vo
     author.reports.some(
       (one) => one.name === 'stranded' && one.tick > (author.starts.findLast((at) => at < tick) ?? 0),
     );
+  // `bad-rumor` is sampled, so an earlier one of the run stands for a further oversized line.
+  const sampledFrom = ({ tick, bytes = 0 }: Message, { openings }: Phone): number =>
+    bytes > (settings.maxPayloadBytes ?? Infinity) ? (openings.findLast((at) => at < tick) ?? 0) : tick;
   const mayBeDropped = (line: Message, phone: Phone): boolean =>
-    !wasDurable(phone, line.tick) || phone.unaccepted.has(line) || phone.reported(['bad-rumor'], line.tick) > 0;
+    !wasDurable(phone, line.tick) ||
+    phone.unaccepted.has(line) ||
+    phone.reported(['bad-rumor'], sampledFrom(line, phone)) > 0;
   const [lost, ...others] = ledger.messages.filter(
     (line) =>
       line.by === author &&
