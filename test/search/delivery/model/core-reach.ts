@@ -52,15 +52,14 @@ export function promisedWays(ledger: Ledger, message: Message, reader: Phone): r
   );
 }
 
-/** Under `pass`, a line waits on its author's disk for as long as nobody can take it. */
-function lacksProxy({ settings, phones }: Ledger, line: Message): boolean {
-  const { by, tick } = line;
+/** Under `pass`, a line waits on the disk of its author or of a proxy for as long as nobody can take it. */
+export function lacksProxy({ settings, phones }: Ledger, line: Message, by: Phone = line.by): boolean {
   const isProxy = (one: Phone): boolean =>
     one !== by &&
     one.policy.hops > 0 &&
     admits(by.policy, 'tell', one.person, line) &&
     admits(one.policy, 'hear', by.person, line);
-  return settings.pass !== undefined && by.policies(tick).some(({ passes }) => passes) && !phones.some(isProxy);
+  return settings.pass !== undefined && by.policies(line.tick).some(({ passes }) => passes) && !phones.some(isProxy);
 }
 
 /** Whether the author's `onWatch` must bring the line, as it does at the last meeting. */

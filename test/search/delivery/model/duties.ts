@@ -2,7 +2,7 @@
 import { DAY, HOUR, itemLifeOf, MINUTE, SECOND } from '../history.ts';
 import { setupOf } from '../tables/core.ts';
 import { MIN_APART_BYTES } from './circumstances.ts';
-import { isDueByOrder, isOffered, promisedWays, wasDurable } from './core-reach.ts';
+import { isDueByOrder, isOffered, lacksProxy, promisedWays, wasDurable } from './core-reach.ts';
 import { excuseFor } from './excuses.ts';
 import type { Duty } from './gaps.ts';
 import { excuseOfLapse, judgeLapse } from './lapses.ts';
@@ -154,7 +154,8 @@ function coreArrival(ledger: Ledger, reader: Phone, message: Message): Claim | u
   const mayBeVoid =
     ledger.settings.pass !== undefined &&
     reader.reports.some(({ name, tick }) => name === 'store-failed' && tick > message.tick && tick < (hadAt ?? 0));
-  if (hadAt !== undefined && !mayBeVoid && !mayBeHeldUp(ledger, reader, hadAt) && wasDurable(reader, message.tick))
+  const mayWait = hadAt === undefined || mayBeHeldUp(ledger, reader, hadAt) || lacksProxy(ledger, message, reader);
+  if (!mayWait && !mayBeVoid && wasDurable(reader, message.tick))
     return { ...claim, ways: [[reader.person]], source: 'disk' };
   if (isOffered(ledger, message, reader))
     return { ...claim, ways: [[message.by.person, reader.person]], source: 'answer' };
@@ -189,7 +190,7 @@ function unaccounted({ settings }: Ledger, author: Phone, messages: readonly Mes
       // The manual's agent saves a line's text itself, so its disk does not show whether the log has that line.
       (name === 'stranded' && isOffering && (code === 'closed' || code === 'closed-unheard'));
     // The start after a crash counts the lines whose calls have resolved, and that waited in `outgoing`.
-    const isCounted = isAccepted === true && wasDurable(author, tick) && !settings.pass;
+    const isCounted = isAccepted === true && wasDurable(author, tick) && !settings.pass && !isOffering;
     const isHandedBack = isCounted && author.reported(['operator-dropped'], tick) > 0;
     if ((!isCounted && author.crashes.some(isNear)) || isHandedBack || author.reports.some(coversAll)) return true;
     const report = author.reports.find((one) => counts(one) && isNear(one) && (spent.get(one) ?? 0) < one.count);
