@@ -2,23 +2,17 @@
 import { forget, type Bowl, type Effect, type Effects, type Rumor, type Sign, type Wire } from '../../base/agent.ts';
 import { laggedEvent } from '../../base/loss-events.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
-import { GOSSIP_RUMOR } from '../../marks/reserved-paths.ts';
 import { eventEffect } from '../effects/event-effects.ts';
+import { POISON, savedDelivery } from '../effects/own-events.ts';
 import { keyOf, restoreMessage, restoreMessages } from './saved-message-format.ts';
-
-/** Takes the place of a message on which the process has died too often. */
-const POISON: Sign = { type: 'fact', mark: 'poison', data: null };
 
 /** One event for each, on the wire of its key. */
 export function inheritedDeliveries(marks: MarkCodec, { saved }: Bowl): readonly Effect[] {
   const restored = restoreMessages(saved, marks);
   const count = restored.filter(({ message }) => message === undefined).length;
-  const effects = restored.map(({ number, message }): Effect => {
-    if (message === undefined) return forget(keyOf(number));
-    const sign: Sign = { type: 'fact', mark: GOSSIP_RUMOR, data: null };
-    const ifPoison = { sign: POISON, detail: { id: message.id }, isNew: true };
-    return { type: 'deliver', wire: keyOf(number), sign, src: message.src, bytes: 0, ifPoison };
-  });
+  const effects = restored.map(({ number, message }) =>
+    message === undefined ? forget(keyOf(number)) : savedDelivery(keyOf(number), message.id, message.src),
+  );
   return count === 0 ? effects : [...effects, eventEffect(laggedEvent('no-listener', { count }))];
 }
 

@@ -12,7 +12,8 @@ const PREFIX = '/~/inbox/message/';
 
 /**
  * `input`: `bytes` encode an input of the schema, so that an update's schema judges them. `data`: they encode data that
- * the schema would not make again, which are `undefined` without them. `lost`: `incoming` has made data that are not plain, so only a report is possible.
+ * the schema would not make again, which are `undefined` without them. `lost`: `incoming` has made data that are not
+ * plain, so only a report is possible.
  */
 interface Content {
   readonly form: 'data' | 'input' | 'lost';
@@ -43,14 +44,14 @@ export function saveMessage(
   return { effect: save(keyOf(number), saved), isWhole: content.form !== 'lost' };
 }
 
-export function isKey(key: string): boolean {
+export function isInboxKey(key: string): boolean {
   return key.startsWith(PREFIX);
 }
 
 /** Oldest first. */
 export function restoreMessages(saved: ReadonlyMap<string, unknown>, marks: MarkCodec): readonly Restored[] {
   return [...saved.keys()]
-    .filter(isKey)
+    .filter(isInboxKey)
     .map((key) => ({ number: Number(key.slice(PREFIX.length)), message: restoreMessage(saved.get(key), marks) }))
     .sort((one, other) => one.number - other.number);
 }

@@ -31,7 +31,7 @@ export class WaitingCounts {
   }
 }
 
-/** Reports and clears the counts that the last run has left. Call it at each start, before an operator gets a message. */
+/** Reports and clears the last run's counts. Call it at each start, before an operator gets a message. */
 export function reportWaiting(bowl: Bowl): void {
   const host = hostOf(bowl);
   const isRestart = started.has(host);

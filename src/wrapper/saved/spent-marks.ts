@@ -7,6 +7,7 @@
  *     'signed'   somebody else has signed               unless that comes with a signature
  */
 import { save, type Bowl, type Effect, type Mark } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { hostOf } from '../../base/wrapper-host.ts';
 import { ruleOf, rulesOf, type MarkCodec } from '../../marks/define-marks.ts';
 
@@ -25,8 +26,8 @@ export class SpentMarks {
   }
 
   /**
-   * Up to 0.12, nothing recorded the data under `repeat` or `signed`, so any of them may be spent. A mark that an update
-   * adds may be the new name of any other.
+   * Up to 0.12, nothing recorded the data under `repeat` or `signed`, so any of them may be spent. A mark that an
+   * update adds may be the new name of any other.
    */
   start(isFirst: boolean, bowl: Bowl): void {
     const rules = [...(rulesOf(this.#marks) ?? [])];
@@ -52,8 +53,9 @@ export class SpentMarks {
   }
 
   /** Call it ahead of the handler, which may keep the message and then fail. */
-  note(mark: Mark, hops: number, isSignedByOther: boolean, bowl: Bowl): void {
-    if (hops === 0 || isSignedByOther) commit(this.#raise(mark, hops === 0 || 'signed', bowl), bowl);
+  note(mark: Mark, hops: number, by: PeerId | undefined, bowl: Bowl): void {
+    if (hops === 0 || (by !== undefined && by !== bowl.our))
+      commit(this.#raise(mark, hops === 0 || 'signed', bowl), bowl);
   }
 
   refuses(mark: Mark, hasSignature: boolean, { saved }: Bowl): boolean {

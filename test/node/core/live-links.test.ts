@@ -33,7 +33,9 @@ describe('under `durable: false`, `status.online`', () => {
     const waiting = { agent: { onWatch: () => admitted }, limits: { handlerTimeoutMs: 600_000 } };
     const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent', durable: false }, ann: waiting });
     expect(ann.app.status.online).toEqual([]);
-    ann.app.status$.pipe(first(({ online }) => online.length > 0)).subscribe(() => ann.app.publish('line', 'welcome'));
+    ann.app.status$
+      .pipe(first(({ online }) => online.length > 0))
+      .subscribe(() => void ann.app.publish('line', 'welcome'));
     admit();
     await circle.pass(2_000);
     expect(bob.heard).toEqual(['welcome']);

@@ -113,7 +113,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'quarantine-unguarded': {
     fault: 'A quarantined message that ends the process does so at every start.',
     rows: ['crashLoop', 'version=without'],
-    changes: [['wrapper/gossip-run.ts', '{ sign: POISON, detail: { id }, isNew: true }', NOTHING]],
+    changes: [['wrapper/effects/own-events.ts', '{ sign: POISON, detail: { id }, isNew: true }', NOTHING]],
   },
   'quarantine-overtaken': {
     fault: 'A new message overtakes the quarantined ones that wait in the crash-loop guard.',

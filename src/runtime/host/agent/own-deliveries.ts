@@ -1,8 +1,10 @@
 /** Queues the deliveries that an agent makes to itself, as from the quarantine. A suspect one passes the guard. */
-import type { Effect } from '../../../base/agent.ts';
+import { asyncContext } from '#platform';
+import type { Effect, MarkedData } from '../../../base/agent.ts';
+import type { PeerId } from '../../../base/ids.ts';
 import { poisonEvent } from '../../../base/loss-events.ts';
 import type { DiskGate } from '../state/disk-gate.ts';
-import type { AgentInput } from './event.ts';
+import type { AgentInput, EventCallback } from './event.ts';
 import type { RunnerPort } from './runner-port.ts';
 
 export interface DeliveryQueue {
@@ -10,6 +12,13 @@ export interface DeliveryQueue {
   readonly gate: Pick<DiskGate, 'pass'>;
   /** Whether the run that made the delivery still takes messages. Otherwise the next run makes it again. */
   isTaking(): boolean;
+}
+
+/** @param src set for a task that stands for a delivery of that peer's message */
+export function pokeToSelf(command: MarkedData, our: PeerId, src?: PeerId, answer?: EventCallback): AgentInput {
+  const isDelivery = src !== undefined;
+  const context = isDelivery ? undefined : asyncContext();
+  return { handler: 'onPoke', command, bytes: 0, src: src ?? our, isDelivery, context, ...(answer && { answer }) };
 }
 
 export function deliverToSelf(
