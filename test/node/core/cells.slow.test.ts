@@ -1,7 +1,7 @@
 /** Each cell of the tables under "What happens to a message" in docs/concepts/guarantees.md has a story here. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, jest, test } from '@jest/globals';
-import { concatMap, filter, firstValueFrom, map, take } from 'rxjs';
+import { bufferCount, concatMap, filter, firstValueFrom, map, NEVER, pipe, take } from 'rxjs';
 import * as z from 'zod';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { turn } from '../../support/until.ts';
@@ -230,6 +230,21 @@ async function settled({ circle, bob, cat }: Scene): Promise<readonly (readonly 
   return [bob.heard, cat.heard];
 }
 
+const HOLDING = concatMap(() => new Promise<Message>(() => undefined));
+
+/** How many messages Bob is told of as dropped, if his app ends while it holds one. */
+async function droppedAt(end: 'close' | 'kill', bob: Program): Promise<number> {
+  const scene = await circleOf('ann-bob', { all: { form: bob.form ?? 'handlers' }, bob });
+  await scene.ann.say('hello');
+  await scene.circle.pass(2_000);
+  await scene.ann.close();
+  await scene.bob[end]();
+  await scene.bob.start();
+  await scene.circle.pass(2_000);
+  expect(scene.bob.heard).toEqual([]);
+  return scene.bob.counted('operator-dropped');
+}
+
 function failAt(text: string): void {
   if (text === 'bad') throw new Error('cannot take it');
 }
@@ -248,6 +263,19 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     const scene = await inLine({ marks: { line: { schema: z.string().max(4) } } });
     await scene.ann.say(['too long', 'fits']);
     expect([await settled(scene), scene.bob.told('invalid-data')]).toEqual([[['fits'], ['fits']], ['1']]);
+  },
+
+  async "Only one side's mark has `repeat` or `signed`"() {
+    for (const [schema, heard, told] of [
+      [z.string(), 0, ['1']],
+      [z.unknown(), 1, []],
+    ] as const) {
+      const [ann, bob] = [{ marks: { line: { schema, repeat: true } } }, { marks: { line: { schema } } }];
+      const scene = await circleOf('ann-bob', { all: { form: 'agent' }, ann, bob });
+      await scene.ann.say('hello');
+      await scene.circle.pass(2_000);
+      expect([scene.bob.heard.length, scene.bob.told('invalid-data')]).toEqual([heard, told]);
+    }
   },
 
   async 'The reader has a lower `limits.maxPayloadBytes`'() {
@@ -419,18 +447,43 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     expect(bob.heard).toEqual(['hello']);
   },
 
-  async 'An operator ends, or holds the message at a close'() {
-    const ended = await inLine({ incoming: take(1) });
-    await ended.ann.say(lines(2));
-    expect([(await settled(ended))[0], ended.bob.told('operator-ended')]).toEqual([lines(1), ['1']]);
-    for (const end of ['close', 'kill'] as const) {
-      const scene = await inLine({ incoming: concatMap(() => new Promise<Message>(() => undefined)) });
-      await scene.ann.say('hello');
-      await scene.circle.pass(2_000);
-      await scene.bob[end]();
-      await scene.bob.start({ incoming: undefined });
-      expect([(await settled(scene))[0], scene.bob.counted('operator-dropped')]).toEqual([[], end === 'close' ? 1 : 0]);
-    }
+  async '`outgoing` has ended'() {
+    const scene = await inLine({}, { outgoing: take(1) });
+    await scene.ann.say('first');
+    await expect(scene.ann.say('second')).rejects.toMatchObject({ value: 'operator-ended' });
+    expect([(await settled(scene))[0], scene.ann.told('operator-ended')]).toEqual([['first'], ['1']]);
+  },
+
+  async 'An operator holds the message at a close or a crash'() {
+    for (const end of ['close', 'kill'] as const) expect(await droppedAt(end, { incoming: HOLDING })).toBe(1);
+  },
+
+  async 'The message waits in an Observable that `onAgent` has returned, or in an operator of an app with `durable: false`'() {
+    const programs: Program[] = [
+      { form: 'agent', agent: { onAgent: () => NEVER } },
+      { incoming: HOLDING, durable: false },
+    ];
+    for (const program of programs)
+      expect([await droppedAt('close', program), await droppedAt('kill', program)]).toEqual([1, 0]);
+  },
+
+  async "An operator's output may stem from several messages, whose readers or senders matter"() {
+    const merged = pipe(
+      bufferCount<Message>(2),
+      map((all) => ({ mark: 'line', data: all.map(({ data }) => data).join() })),
+    );
+    const scene = await inLine({ incoming: merged });
+    await scene.ann.say(lines(2));
+    expect([await settled(scene), scene.bob.counted('failed')]).toEqual([[[], lines(2)], 1]);
+  },
+
+  async '`incoming` has ended'() {
+    const scene = await inLine({ incoming: take(1) });
+    await scene.ann.say(lines(2));
+    expect([(await settled(scene))[0], scene.bob.told('operator-ended')]).toEqual([lines(1), ['1']]);
+    await scene.bob.close();
+    await scene.bob.start();
+    expect((await settled(scene))[0]).toEqual(lines(2));
   },
 
   async 'Nobody listens yet'() {
@@ -454,12 +507,22 @@ const AT_EITHER_END: Record<string, () => Promise<void>> = {
     expect([await settled(scene), scene.bob.told('unheard')]).toEqual([[[], ['hello']], ['1']]);
   },
 
-  async 'The same data are published again, without `repeat`'() {
+  async 'The app publishes data that it has heard, without `repeat`'() {
+    const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent' } });
+    await ann.say('hello');
+    await circle.pass(2_000);
+    await bob.say(['hello', 'other']);
+    await circle.pass(2_000);
+    expect([ann.heard, bob.named('failed')]).toEqual([['other'], []]);
+  },
+
+  async 'The app publishes its own data again, without `repeat`'() {
     const { circle, ann, bob } = await circleOf('ann-bob', { all: { form: 'agent' }, ann: { tell: NOBODY } });
     await ann.say('hello');
     await circle.until(ann.app.configure({ tell: 'mutuals' }));
     await circle.pass(20_000);
-    await ann.say(['hello', 'other']);
+    await expect(ann.say('hello')).rejects.toMatchObject({ value: 'repeated' });
+    await ann.say('other');
     await circle.pass(2_000);
     expect([bob.heard, ann.told('stranded')]).toEqual([['other'], ['no-reader 1']]);
   },

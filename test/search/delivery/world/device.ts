@@ -246,8 +246,11 @@ export class Device extends Computer {
     this.#isClosing = true;
     this.noteCalm();
     const { outages } = this.disk;
-    await super.stop();
-    // A write that fails after `events$` has ended is only printed.
+    await super.stop().catch((error: unknown) => {
+      // A write that fails after `events$` has ended fails the close.
+      if (this.disk.outages === outages || (error as { code?: string }).code !== 'HEARSAY_STORE_FAILED') throw error;
+      this.kill();
+    });
     if (this.disk.outages > outages && this.#hasNoted('store-failed')) this.#told({ name: 'store-failed' }, 'app');
   }
 
