@@ -85,7 +85,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'private-dials': {
     fault: 'a stranger can aim a node at a private address',
     changes: [['peers/links/untrusted-address-guard.ts', 'this.#networks.has(network)', 'true']],
-    plan: 1,
+    plan: 2,
   },
   'costly-containers': {
     fault: 'each change of interfaces doubles the pause before the next reservation',
