@@ -119,7 +119,7 @@ describe.each(['among friends', 'in a group'])('%s', (place) => {
   });
 
   test.each(['app', 'node'])('a close of the %s finishes the running one, and the rest come later', async (closed) => {
-    const { people, nodes, ann, bob, worker, start } = await withJobs();
+    const { people, nodes, settle, ann, bob, worker, start } = await withJobs();
     let isClosed = false;
     const closing = (closed === 'app' ? bob.app : nodes[1]).close().then(() => (isClosed = true));
     await people.pass(15_000);
@@ -130,6 +130,8 @@ describe.each(['among friends', 'in a group'])('%s', (place) => {
     expect([isClosed, worker.begun]).toEqual([true, ['a']]);
     await closing;
     if (closed === 'node') nodes[1] = await people.node('person1', nodes[1].remains);
+    // In a group, a message over a new link can overtake one from before it, so the link comes first.
+    if (place === 'in a group') await people.until(nodes[1].group('us')).then(settle);
     await people.until(start());
     await people.pass(60_000);
     expect([worker.begun, ann.got]).toEqual([
