@@ -211,6 +211,13 @@ export class GroupManager {
     return this.running.people.find(({ devices }) => devices.includes(peer))?.name;
   }
 
+  /** Whether an open group has both devices as members. */
+  areInOneGroup(one: PeerId, other: PeerId): boolean {
+    return this.running.handles.some(
+      ({ shellIfAny: shell }) => shell?.members.mayRead(one) === true && shell.members.mayRead(other),
+    );
+  }
+
   /** Whether an open group lists this peer as a device of the local user. */
   isOurs(peer: PeerId): boolean {
     // The holder of a personal link is the user in that one group, and must gain no trust outside it.

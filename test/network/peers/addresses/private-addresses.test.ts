@@ -77,6 +77,27 @@ test.each([
   expect(known(bob, ann)).toEqual(learnt);
 });
 
+test('a member learns the private addresses of one who is no friend, and a removed one learns no new ones', async () => {
+  const [network, known] = [new TestNetwork(), watchRecords()];
+  const ann = await network.node('198.51.100.1', { listen: [PUBLIC, PRIVATE] });
+  const cara = await network.node('198.51.100.2');
+  const bob = await network.node('203.0.113.5', { bootstrap: [PUBLIC] });
+  await until(() => known(bob, ann).length > 0);
+  const atCara = await cara.accept(await (await ann.group('home')).invite());
+  expect(known(bob, ann)).toEqual([PUBLIC]);
+  await bob.accept(await atCara.invite());
+  await until(() => known(bob, ann).includes(PRIVATE));
+  expect(ann.pals.targets()).not.toContain(bob.id);
+
+  await (await ann.group('home')).remove(bob.id);
+  await ann.close();
+  const moved = 'memory://192.168.1.9';
+  const again = await network.node('198.51.100.1', { listen: [PUBLIC, HUB, moved] }, ann.remains);
+  await again.group('home');
+  await until(() => known(cara, ann).includes(moved) && known(bob, ann).includes(HUB));
+  expect(known(bob, ann)).not.toContain(moved);
+});
+
 test.each([
   [{ host: '10.0.0.7' }, true],
   [{ host: '10.0.0.7', isRelayed: true }, false],
