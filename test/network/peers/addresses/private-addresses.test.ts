@@ -98,6 +98,18 @@ test('a member learns the private addresses of one who is no friend, and a remov
   expect(known(bob, ann)).not.toContain(moved);
 });
 
+test("a user's new device learns the private addresses of a friend who is offline", async () => {
+  const [network, known] = [new TestNetwork(), watchRecords()];
+  const ann = await network.node('198.51.100.1', { listen: [PUBLIC, PRIVATE] });
+  const laptop = await network.node('203.0.113.5');
+  await befriend(ann, laptop);
+  await until(() => known(laptop, ann).includes(PRIVATE));
+  await ann.close();
+  const phone = await network.node('203.0.113.6', { link: await laptop.me.link({ confirm: () => true }) });
+  await until(() => known(phone, ann).length > 0);
+  expect(known(phone, ann)).toEqual([PRIVATE, PUBLIC]);
+});
+
 test.each([
   [{ host: '10.0.0.7' }, true],
   [{ host: '10.0.0.7', isRelayed: true }, false],
