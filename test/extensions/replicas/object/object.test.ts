@@ -421,15 +421,8 @@ describe('mistakes', () => {
     );
   });
 
-  test('an object without handlers or `methods` runs, and its first poke names `methods`', async () => {
-    const node = await new TestNetwork().node('ann');
-    const app = await node.run('list', withGossip(new List() as object, { marks: defineMarks({}) }));
-    const message: unknown = expect.stringContaining('`methods`');
-    await expect(app.poke('add', 'milk')).rejects.toMatchObject({
-      code: 'HEARSAY_REFUSED',
-      value: 'not-open',
-      message,
-    });
+  test('an object without handlers or `methods` is refused, with both remedies', () => {
+    expect(() => withGossip(new List() as object, { marks: defineMarks({}) })).toThrow(/handlers\(object.*`methods`/);
   });
 
   test('`node.run` refuses an unknown option, even without a value, and starts nothing', async () => {
