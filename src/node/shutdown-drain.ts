@@ -75,11 +75,11 @@ export class ShutdownDrain {
    */
   whileShrinking(wait: Wait, extraMs = 0): Promise<void> {
     return this.#wait((end) => {
-      let before = this.#host.taken;
+      let before = this.#host.requests('taken');
       const check = (): void => {
-        const { queued, taken } = this.#host;
+        const taken = this.#host.requests('taken');
         const delayMs = Math.min(this.#timeoutMs, this.#overtimeMs);
-        if (queued === 0 || taken === before || delayMs === 0) return end();
+        if (this.#host.requests('queued') === 0 || taken === before || delayMs === 0) return end();
         before = taken;
         this.#overtimeMs -= delayMs;
         cancel = this.#clock.after(delayMs, check);

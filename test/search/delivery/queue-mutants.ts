@@ -211,7 +211,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'A close takes a queue in which outputs replace their inputs for one that stands still.',
     rows: ['quit', 'outgoing'],
     changes: [
-      [RUNNER, 'this.#queue.takenRequests', '-this.#queue.requests'],
+      [RUNNER, 'this.#queue.requests', '{ ...this.#queue.requests, taken: -this.#queue.requests.queued }'],
       ['node/shutdown-drain.ts', 'taken === before', 'taken <= before'],
     ],
   },

@@ -10,10 +10,7 @@ export const LABELS = ['family', 'work'] as const;
 const WHOS = ['mutuals', 'targets', 'pals', 'anybody', ...LABELS] as const;
 /** These operators keep the order, and delay each line by a microtask, or the odd ones by a microtask or a timer. */
 const IN_ORDER = ['awaits', 'looksUp', 'delaysOdd'] as const;
-/**
- * These values of `outgoing` change a line for one person: at once, after a delay, and in a new object. The last drops
- * its readers.
- */
+/** These change a line for one person: at once, after a delay, and in a new object. The last drops its readers. */
 const EDITS = ['edits', 'editsLater', 'rewrites', 'unaddresses'] as const;
 
 /** A value of `hear` or `tell`, with a label by its name. */

@@ -1,4 +1,4 @@
-/** A program that says goodbye to friends, bars each, and writes on, all in one tick. Only a handler awaits all. */
+/** A program that says goodbye to friends, bars each, and writes on, in one tick. A handler may then await all. */
 import { machine } from '../../machine/machine.ts';
 import { SECOND, type Step } from '../history.ts';
 import type { Choice, Message } from '../model/ledger.ts';
