@@ -251,7 +251,7 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
   },
   'a post survives that one device narrows, and another widens before the first address is withdrawn there': {
     seed: 1,
-    settings: { twoDevices: true, pass: 'stem', apart: true },
+    settings: { twoDevices: true, apart: true },
     steps: [
       { do: 'post', by: 'Ann' },
       { do: 'meet', by: 'Ann' },

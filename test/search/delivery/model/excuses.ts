@@ -619,7 +619,11 @@ const ROWS = {
     isTold: true,
     applies: ({ ledger, message }, { gaps }) =>
       (message.bytes ?? 0) > (ledger.settings.maxPayloadBytes ?? Infinity) &&
-      gaps.some(({ to }) => reportsOn(message, to, ['too-large']).length > 0),
+      // The event is sampled, and the first of each run comes.
+      gaps.some(
+        ({ to }) =>
+          reportsOn(message, to, ['too-large'], to.starts.findLast((at) => at < message.tick) ?? 0).length > 0,
+      ),
   },
   poison: {
     class: 'limit',

@@ -84,10 +84,9 @@ async function emitted(device: Device, message: Message, emit: () => void): Prom
 }
 
 export function post(device: Device, step: Step, at: number): Promise<unknown> {
-  const { to = 'all' } = step;
   const mark = isExtra(device, step) ? 'extra-post' : 'post';
-  // `pass` refuses a choice of readers.
-  return publishItem(device, mark, { ...step, to: to === 'family' && device.world.settings.pass ? 'all' : to }, at);
+  // `pass` refuses a choice of readers, and one hop.
+  return publishItem(device, mark, device.world.settings.pass ? { ...step, to: 'all' } : step, at);
 }
 
 /** An item without an `audience`, to which a label in `tell` sticks. */
