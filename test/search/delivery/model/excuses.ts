@@ -659,6 +659,12 @@ const ROWS = {
     isTold: true,
     applies: (duty, { gaps }) => (isLine(duty) || isReply(duty)) && counting(duty, gaps),
   },
+  'no-proxy': {
+    class: 'choice',
+    isTold: true,
+    manual: 'The rumor waits on disk, and the app gets the hint `no-proxy`.',
+    applies: ({ message: { by, holders } }) => holders.size === 1 && by.reported(['no-proxy'], by.startedAt) > 0,
+  },
   'stranger-forgotten': {
     class: 'limit',
     manual: 'Until it answers, it can miss plain messages.',

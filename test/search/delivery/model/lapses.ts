@@ -402,6 +402,13 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     promises: ['closes', 'says-why'],
     applies: ({ settings }, { phone }) => settings.pass !== undefined && phone.screen.status.unconfirmed === 1,
   },
+  'lacks-proxy': {
+    class: 'choice',
+    isTold: true,
+    manual: 'The rumor waits on disk, and the app gets the hint `no-proxy`.',
+    promises: ['confirmed'],
+    applies: (_, { phone }) => phone.screen.status.unconfirmed === 1 && hasWarned(phone, 'no-proxy'),
+  },
   'mailbox-full': {
     class: 'limit',
     isTold: true,
