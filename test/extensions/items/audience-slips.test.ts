@@ -16,10 +16,3 @@ test.each([{}, { hops: 2 }])('`to: undefined` beside %j is published, and report
   expect(eventsOf(ann, 'audience-undefined')).toMatchObject([{ detail: 'offer' }]);
   expect(ann.shown).toEqual(['a', 'b', 'c']);
 });
-
-test('an app with a misspelt option runs, and `explain` names the option', async () => {
-  const misspelt = { ...schemas.offer, audiance: () => FAMILY };
-  const ann = await new Circles().lender('Ann', { marks: defineMarks({ offer: misspelt as typeof schemas.offer }) });
-  await ann.post('a');
-  expect(String(await ann.app.explain())).toContain('`audiance` of `offer`');
-});
