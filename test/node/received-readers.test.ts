@@ -17,6 +17,9 @@ function collect(received$: Observable<{ readonly data: unknown }>): unknown[] {
   return got;
 }
 
+/** The lists, once the waiting messages have followed. */
+const afterTurn = <Lists>(lists: Lists): Promise<Lists> => Promise.resolve(lists);
+
 describe('`received$` without `onAgent`', () => {
   async function afterThree(options: object = {}, agent?: Agent) {
     const { people, nodes, settle } = await row(1);
@@ -28,15 +31,19 @@ describe('`received$` without `onAgent`', () => {
     return { people, bob, app };
   }
 
-  test('gives the first subscriber what came before, although a logger listens', async () => {
+  test('gives the subscribers of one turn what came before, although a logger listens', async () => {
     const ignore = (): void => undefined;
     const { app } = await afterThree({ logger: { debug: ignore, info: ignore, warn: ignore, error: ignore } });
-    expect([liveOf(app.received$), app.received$, app.received$].map(collect)).toEqual([[], ['a', 'b', 'c'], []]);
+    const lists = await afterTurn([liveOf(app.received$), app.received$, app.received$].map(collect));
+    expect([...lists, await afterTurn(collect(app.received$))]).toEqual([[], ['a', 'b', 'c'], ['a', 'b', 'c'], []]);
   });
 
   test('keeps the rest if the first subscriber takes only one', async () => {
     const { app } = await afterThree();
-    expect([(await firstValueFrom(app.received$)).data, collect(app.received$)]).toEqual(['a', ['b', 'c']]);
+    expect([(await firstValueFrom(app.received$)).data, await afterTurn(collect(app.received$))]).toEqual([
+      'a',
+      ['b', 'c'],
+    ]);
   });
 
   test('gives the rest to a subscriber that the first one starts as it leaves', async () => {
@@ -45,12 +52,12 @@ describe('`received$` without `onAgent`', () => {
       take(1),
       switchMap(() => app.received$),
     );
-    expect(collect(rest$)).toEqual(['b', 'c']);
+    expect(await afterTurn(collect(rest$))).toEqual(['b', 'c']);
   });
 
   test('gives all to the first subscriber, although that starts another', async () => {
     const { app } = await afterThree();
-    expect(collect(app.received$.pipe(tap(() => app.received$.subscribe())))).toEqual(['a', 'b', 'c']);
+    expect(await afterTurn(collect(app.received$.pipe(tap(() => app.received$.subscribe()))))).toEqual(['a', 'b', 'c']);
   });
 
   test('keeps the rest for the next start if its subscriber closes the app', async () => {
@@ -65,7 +72,7 @@ describe('`received$` without `onAgent`', () => {
   test('leaves in the log what exceeds its limit', async () => {
     const { people, app } = await afterThree({ limits: { maxUnread: 2 } });
     const [lagged, got] = [eventsOf(app, 'lagged'), collect(app.received$)];
-    expect(got).toEqual(['a', 'b']);
+    expect(await afterTurn(got)).toEqual(['a', 'b']);
     await people.pass(100);
     expect([got, lagged]).toEqual([['a', 'b', 'c'], []]);
   });
@@ -78,7 +85,7 @@ describe('`received$` without `onAgent`', () => {
   });
 
   test('holds nothing for an agent that has `onAgent`', async () => {
-    expect(collect((await afterThree({}, { onAgent: () => undefined })).app.received$)).toEqual([]);
+    expect(await afterTurn(collect((await afterThree({}, { onAgent: () => undefined })).app.received$))).toEqual([]);
   });
 
   test('in a group gives what the start has delivered', async () => {
@@ -88,6 +95,7 @@ describe('`received$` without `onAgent`', () => {
     const notes = withGossip({}, { marks });
     await (await nodes[0].run('notes', notes, { in: group })).publish('note', 'a');
     await settle();
-    expect(collect((await nodes[1].run('notes', notes, { in: joined })).received$)).toEqual(['a']);
+    const app = await nodes[1].run('notes', notes, { in: joined });
+    expect(await afterTurn(collect(app.received$))).toEqual(['a']);
   });
 });

@@ -93,16 +93,18 @@ export class HeldRumors<Rumor extends HeldRumor<unknown>> {
     return this.#rumors.size + Math.sign(bytes) <= maxHeld && this.#bytes + bytes <= maxHeldBytes;
   }
 
-  /** Whether the peer may pass one more rumor. All peers together may fill the capacity, and each an eighth of it. */
-  admits(from: PeerId, bytes: number): boolean {
-    let [count, held] = [1, bytes];
-    for (const rumor of this.#rumors.values()) {
-      if (rumor.from !== from) continue;
-      count += 1;
-      held += rumor.bytes;
-    }
+  /**
+   * Whether the peer may pass one more rumor. All peers together may fill the capacity, and each an eighth of it. Own
+   * rumors do not count: two friends whom those fill would refuse each other for ever.
+   */
+  admits(from: PeerId, bytes: number, our: PeerId): boolean {
     const { maxHeld, maxHeldBytes } = this.#limits;
-    return this.fits(bytes) && count <= Math.ceil(maxHeld * SHARE) && held <= maxHeldBytes * SHARE;
+    const passed = [...this.#rumors.values()].filter((rumor) => rumor.from !== our);
+    const fit = (rumors: readonly Rumor[], share: number): boolean =>
+      rumors.length < Math.ceil(maxHeld * share) &&
+      rumors.reduce((sum, rumor) => sum + rumor.bytes, bytes) <= maxHeldBytes * share;
+    const ofPeer = passed.filter((rumor) => rumor.from === from);
+    return fit(passed, 1) && fit(ofPeer, SHARE);
   }
 
   add(rumor: Rumor): void {

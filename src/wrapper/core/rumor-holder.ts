@@ -125,7 +125,7 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
    * could force the early publication of held rumors by filling the capacity.
    */
   admits(from: PeerId, bytes: number): boolean {
-    return this.held.admits(from, bytes);
+    return this.held.admits(from, bytes, this.context.our);
   }
 
   isDelivered(id: RumorId): boolean {
@@ -158,6 +158,14 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
       if (next === undefined) return;
       this.release(next);
     }
+  }
+
+  /** Makes room for a new rumor. @returns `false` if it is a peer's, and is published since own ones leave none */
+  protected willHold(given: Passed<Body>): boolean {
+    this.makeRoom(given.bytes);
+    if (this.isOwn(given) || this.held.fits(given.bytes)) return true;
+    this.publish(given);
+    return false;
   }
 
   protected sayNoProxy(): void {

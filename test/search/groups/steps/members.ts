@@ -321,11 +321,7 @@ export const MEMBERS = {
       groupModel.leftAt.set(device, model.step);
       const [successor, { hasRoles }] = [personOf(open, world.find(label)), open];
       const outcome = await world.try(device, () =>
-        group.leave({
-          everywhere: options.everywhere,
-          now: options.now,
-          ...(successor && { successor: successor.id }),
-        }),
+        group.leave({ everywhere: options.everywhere === true, ...(successor && { successor: successor.id }) }),
       );
       act.outcome = outcome.is;
       if (successor !== undefined)
