@@ -23,6 +23,7 @@ test('the subscriber gets only those of other friends, and an unsigned one is co
   const { bot, app } = await withBacklog();
   const got: unknown[] = [];
   app.received$.subscribe(({ data }) => got.push(data));
+  await Promise.resolve();
   expect([got, named(bot, 'missed')]).toMatchObject([['of Cat'], [{ count: 1 }]]);
 });
 

@@ -26,6 +26,7 @@ test('its first subscriber gets the events so far, after `incoming`, and none of
   ann.emitter.emit('chat', 'b');
   await settle();
   bob.app.received$.subscribe(({ data }) => got.push(data));
+  await settle();
   expect([got, bob.reported('unknown-mark').length]).toEqual([['a!', 'b!'], 1]);
 });
 
