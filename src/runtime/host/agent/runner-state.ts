@@ -66,7 +66,9 @@ export class RunnerState {
       wait.cancel();
       act();
     };
-    const arm = (): (() => void) => this.#clock.after(timeoutMs, () => leave(wait.late));
+    // A delivery that has settled waits only for a long queue, so its handler is not late.
+    const expire = (): void => (wait.resume === undefined ? leave(wait.late) : wait.resume());
+    const arm = (): (() => void) => this.#clock.after(timeoutMs, expire);
     const wait: Wait = (this.#waits[key] = { ...end, state, arm, cancel: arm() });
     return key !== 'delivery' ? leave : (act) => void (wait.resume = () => leave(act));
   }

@@ -26,13 +26,20 @@ test('a phase ends once, by its result or by its timeout', () => {
   expect([state.phase, log]).toEqual(['running', ['awaiting left', 'restarting late']]);
 });
 
-test('a delivery that has settled ends only when the runner says so', () => {
+test('a delivery that has settled ends when the runner says so', () => {
   const { state, log, enter } = stateOf();
   const settle = enter('handling');
   expect([state.phase, state.delivery, state.endDelivery()]).toEqual(['running', 'handling', false]);
   settle();
   expect([state.delivery, log]).toEqual(['settled', []]);
   expect([state.endDelivery(), state.delivery, log]).toEqual([true, 'none', ['handling left']]);
+});
+
+test('a delivery that has settled is never late, however long the queue behind it takes', () => {
+  const { clock, state, log, enter } = stateOf();
+  enter('handling')();
+  clock.advance(1_000);
+  expect([state.delivery, log]).toEqual(['none', ['handling left']]);
 });
 
 test('the late result of a delivery does not touch the next one', () => {

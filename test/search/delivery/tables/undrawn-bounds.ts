@@ -92,7 +92,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'reorder-buffer MAX_CLAIMED_BYTES',
     'seen-export-import MAX_COMMITS_IN_FLIGHT',
     'setback MAX_REST_TICKS',
-    'strip-undeclared-fields MAX_SINGLY',
+    'strip-undeclared-fields MAX_SINGLY MAX_TUPLE',
     'text-ids MAX_BLOCK_RUNS',
     'write-behind MAX_WAITING_BYTES',
   ],
