@@ -182,6 +182,19 @@ describe.each(['link', 'outbox'] as const)('a message that waits in `outgoing` (
   });
 });
 
+test("a target's event in `outgoing` leaves out a friend who is blocked before it and unblocked after it", async () => {
+  const gate = new Subject<void>();
+  const { circle, ann, bob } = await circleOf('ann-bob', { ann: { outgoing: delayWhen(() => gate) } });
+  const changes = [ann.node.pals.block(bob.id)];
+  ann.send('between');
+  changes.push(ann.node.pals.unblock(bob.id));
+  ann.send('after');
+  await circle.until(Promise.all(changes));
+  gate.next();
+  await circle.pass(60_000);
+  expect(bob.heard).toEqual(['after']);
+});
+
 describe('a broadcast that waits in `outgoing`', () => {
   async function waiting(edges: string, program: object) {
     const gate = new Subject<void>();

@@ -54,7 +54,7 @@ export class ProgramOrder implements CallOrder {
     if (!barriers.isPending) return this.#present();
     if (this.#queued?.barriers === barriers.count) return this.#queued.moment;
     const moment: OpenMoment = {};
-    barriers.inTurn(() => this.#open.push(moment));
+    barriers.inTurn(() => this.#begin(moment));
     this.#queued = { moment, barriers: barriers.count };
     return moment;
   }
@@ -96,7 +96,13 @@ export class ProgramOrder implements CallOrder {
     const { queue } = this.#port;
     const madeBy = isOfProgram ? this.#caller(true) : undefined;
     const last = queue.lastOwnCall;
-    return () => this.#overtake([this.#port.passable() ?? [], queue.ownCallsUpTo(last)].flat(), madeBy);
+    // The change may share the barrier of the last one, so that the queue never reaches the moment between them.
+    const earlier = this.#queued?.moment;
+    this.#queued = undefined;
+    return () => {
+      if (earlier !== undefined) this.#begin(earlier);
+      this.#overtake([this.#port.passable() ?? [], queue.ownCallsUpTo(last)].flat(), madeBy);
+    };
   }
 
   /**
@@ -118,6 +124,10 @@ export class ProgramOrder implements CallOrder {
     if (release === undefined || barriers.reached !== undefined || (release.last && queue.has(release.last))) return;
     this.#release = undefined;
     release.resolve();
+  }
+
+  #begin(moment: OpenMoment): void {
+    if (moment.past === undefined && !this.#open.includes(moment)) this.#open.push(moment);
   }
 
   #present(): Moment {
