@@ -75,10 +75,12 @@ export class ProxySelector<Body> {
   /**
    * A proxy for an own rumor that {@link next} has none for. The node would rather ask a peer whom it avoids than
    * publish the rumor, or hold it for hours.
+   * @param tried the peers asked since its last wait. The refusals of other rumors must not hold this one up
    */
-  lastResort(): PeerId | undefined {
+  lastResort(tried?: ReadonlySet<PeerId>): PeerId | undefined {
     const { online } = this;
     const isRested = (peer: PeerId): boolean =>
+      tried?.has(peer) === false ||
       isOver((this.#misses.get(peer) ?? 0) - MISS_MS + LAST_RESORT_MS, this.#context.nowMs, LAST_RESORT_MS);
     return this.#palsFirst(online.length > 0 ? online : this.#subscribed.filter(isRested));
   }
