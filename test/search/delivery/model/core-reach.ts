@@ -44,6 +44,7 @@ export function promisedWays(ledger: Ledger, message: Message, reader: Phone): r
       const phones = phonesOn(ledger, way);
       const hops = phones.slice(1).map((to, at) => [phones[at] as Phone, to] as const);
       if (hops.some(([from, to]) => refuses(ledger, from, to))) return false;
+      if (phones[1] !== undefined && isBarredBefore(ledger, message, phones[1])) return false;
       const unlogged = hops.findLastIndex(([from, to]) => !hasBacklog(ledger, message, from, to));
       const isPrompt = hops.slice(0, unlogged + 1).every(([from, to]) => areConnected(ledger, message, from, to));
       const isClamped = phones.some((phone, at) => at > 0 && (setupAt(ledger, phone).maxHops ?? 15) < way.length - at);
@@ -205,10 +206,16 @@ function maySend(ledger: Ledger, message: Message, from: Phone, to: Phone, isFir
     !refuses(ledger, from, to) &&
     !(isFirst && isTakenBack(message, to)) &&
     !(until !== undefined && !isUnlisted && isBarredBefore(ledger, message, to)) &&
-    from.policies(tick, until).some(tells) &&
+    (from.policies(tick, until).some(tells) || (offers(ledger, from, message) && diedUnblocking(ledger, from, to))) &&
     to.policies(tick).some((policy) => admits(policy, 'hear', from.person, message))
   );
 }
+
+/** The model reads a policy once its call has resolved. `onWatch` can answer between the write and a crash. */
+const diedUnblocking = ({ choices }: Ledger, from: Phone, to: Phone): boolean =>
+  choices.some(
+    ({ by, whom, list, isOn, isSaved }) => by === from && whom === to.person && list === 'blocked' && !isOn && !isSaved,
+  );
 
 const isTakenBack = ({ by, takenBackFrom }: Message, reader: Phone): boolean =>
   takenBackFrom?.reader === reader && by.policies(takenBackFrom.tick).every(({ blocked }) => blocked.includes(reader));
