@@ -48,6 +48,7 @@ function codeOf(peer: PeerId, mayArrive: boolean, config: GossipConfig, bowl: Bo
   const refusal = hostOf(bowl).addressBook.refusalOf(peer, config);
   if (refusal === 'blocked' || refusal === 'not-mutual') return refusal;
   if (mayArrive) return 'indirect';
+  if (hostOf(bowl).traits.answersWatches) return 'on-watch';
   if (refusal === undefined) return 'batched';
   return refusal === 'no-label' ? 'excluded' : 'parted';
 }

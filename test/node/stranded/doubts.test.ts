@@ -1,5 +1,6 @@
 /** A node prints a loss only if it knows of one. Where a message may arrive, it emits a code that says so. */
 import { describe, expect, test } from '@jest/globals';
+import { delayWhen, Subject } from 'rxjs';
 import { circleOf, lines, printed, type Scene } from '../core/circle.ts';
 
 const TRIANGLE = 'ann-bob ann-cat bob-cat';
@@ -124,4 +125,15 @@ test('a line for an empty label is no known loss if `onWatch` may offer it', asy
   await ann.say('for later members');
   await circle.pass(1_000);
   expect([ann.told('stranded'), printed]).toEqual([['on-watch 1'], []]);
+});
+
+test('a message that waits in `outgoing` while its reader is parted is no known loss if `onWatch` may offer it', async () => {
+  const gate = new Subject<void>();
+  const ann = { outgoing: delayWhen(() => gate), agent: { onWatch: () => undefined } };
+  const scene = await circleOf('ann-bob ann-cat', { all: { form: 'agent', hops: 1 }, ann });
+  await scene.ann.say('bye');
+  await part(scene);
+  gate.next();
+  await scene.circle.pass(1_000);
+  expect([scene.ann.told('stranded'), printed]).toEqual([['on-watch 1'], []]);
 });

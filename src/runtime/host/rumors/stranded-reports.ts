@@ -75,6 +75,7 @@ export class StrandedReports {
     if (UNCONDITIONAL.has(fate)) return fate;
     if (!keepsRumors) return 'not-durable';
     if (fate === 'no-reader' && !this.#io.exchange.parts.log.isPublic && friends.isAlone()) return 'alone';
-    return unlessOffered(fate);
+    // Under `pass`, a proxy may have had the rumor before it entered the log.
+    return unlessOffered(fate === 'no-reader' && this.#io.exchange.isDiscreet ? 'unacknowledged' : fate);
   }
 }
