@@ -329,7 +329,9 @@ describe('an agent that is slow to give first answers', () => {
     let open = (): void => undefined;
     const database = new Promise<void>((resolve) => (open = resolve));
     let isMember = false;
-    ann.update({ onWatch: (peer, answer) => (peer !== bob.id || isMember ? answer('history') : refuse('not yet')) });
+    ann.update({
+      onWatch: (peer, answer) => (peer !== bob.id || isMember ? answer('history', 'own') : refuse('not yet')),
+    });
     await village.visit(ann, () => ann.say('first'));
     await village.visit(cat, () => cat.say('hangs'));
     await village.come(ann, { handle: () => database });
