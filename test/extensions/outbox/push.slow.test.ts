@@ -10,7 +10,7 @@ import { DAY_MS, Relay, Town, Visitor } from './visitors.ts';
 const Offer = z.object({ id: z.string(), text: z.optional(z.string()), only: z.optional(z.string()) });
 const marks = defineMarks({
   quiet: String,
-  loud: { schema: String, notify: true },
+  loud: { schema: String, notify: true, repeat: false },
   offer: {
     schema: Offer,
     key: 'id',
