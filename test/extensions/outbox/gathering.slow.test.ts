@@ -1,6 +1,6 @@
 /** An open app gathers its forwards. Hub and Ann are online, and Bob and Cat are away. */
 import { afterEach, expect, test } from '@jest/globals';
-import { firstValueFrom } from 'rxjs';
+import { filter, firstValueFrom } from 'rxjs';
 import { defineMarks } from '../../../src/index.ts';
 import { GATHER_MS, Gathering, MAX_GATHERED, VISIT_MS } from '../../../src/extensions/outbox/writing/gathering.ts';
 import { schemas } from '../items/lenders.ts';
@@ -19,8 +19,9 @@ async function open() {
   let count = 0;
   /** @returns a function that tells why Bob lacks the post */
   const post = async () => {
-    const received = firstValueFrom(hub.app.received$);
-    await ann.app.publish('answer', `post ${count++}`);
+    const text = `post ${count++}`;
+    const received = firstValueFrom(hub.app.received$.pipe(filter(({ data }) => data === text)));
+    await ann.app.publish('answer', text);
     const { id } = await town.until(received);
     await town.settle();
     return async () => (await hub.app.explain(id))?.peers.find(({ peer }) => peer === all.bob.node.id)?.reason;
