@@ -490,7 +490,8 @@ describe('a peer whose link flaps', () => {
 });
 
 test('a node that closes in the middle of a flood answers all calls', async () => {
-  const the = await scene({ tell: 'anybody' });
+  // Unless the limit is set, a close goes on waiting while the queue shrinks.
+  const the = await scene({ tell: 'anybody', limits: { closeTimeoutMs: 3_000 } });
   const { eve, victim, app } = the;
   for (let n = 0; n < 5_000; n += 1) {
     eve.poke('pals', 'pals-gesture', null, n);
