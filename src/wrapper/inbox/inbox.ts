@@ -23,8 +23,8 @@ import type { InboxHost, LogGate } from '../../base/wrapper-host.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { EndedItem } from '../../marks/item-types.ts';
 import { GOSSIP_UNKNOWN } from '../../marks/name-validation.ts';
-import { dropIfBlocked } from '../rumor/blocked-since.ts';
-import { keyOf, restoreMessages, saveMessage } from './saved-message-format.ts';
+import { blockEpochOf, dropIfBlockedSince } from '../saved/block-horizon.ts';
+import { keyOf, restoreMessages, saveMessage, type Waiting } from './saved-message-format.ts';
 
 /** After this long without a listener, nothing waits for a paused app any more (our choice: a slow first render). */
 export const IDLE_MS = 30_000;
@@ -55,9 +55,7 @@ export interface InboxContext extends Pick<Bowl, 'trust' | 'group'> {
   readonly marks: MarkCodec;
 }
 
-interface Entry {
-  readonly number: number;
-  readonly message: Rumor;
+interface Entry extends Waiting {
   readonly bytes: number;
   /** `count`: the next start could only report it. */
   readonly onDisk: 'whole' | 'count' | 'nothing';
@@ -111,10 +109,10 @@ export class Inbox implements LogGate {
     this.#takenMs = clock.now();
     this.#lastTrial = host.saved().get(TRIAL_KEY) as Trial | undefined;
     const lost: Effect[] = [];
-    for (const { number, message } of restoreMessages(host.saved(), marks)) {
+    for (const { number, message, blockEpoch } of restoreMessages(host.saved(), marks)) {
       this.#lastNumber = number;
       if (message === undefined) lost.push(forget(keyOf(number)));
-      else this.#push({ number, message, bytes: sizeOf(message.data), onDisk: 'whole', isRestored: true });
+      else this.#push({ number, message, blockEpoch, bytes: sizeOf(message.data), onDisk: 'whole', isRestored: true });
     }
     if (lost.length > 0) this.#report(laggedEvent('no-listener', { count: lost.length }));
     this.#commit(lost);
@@ -144,11 +142,12 @@ export class Inbox implements LogGate {
       this.#heard.add(message.mark);
       return false;
     }
-    const number = (this.#lastNumber += 1);
+    this.#lastNumber += 1;
+    const waiting = { number: this.#lastNumber, message, blockEpoch: blockEpochOf(this.#host) };
     const isSaved = this.#host.isStored && needsListener(message);
-    const saving = isSaved ? saveMessage(number, message, this.#host.isDiscreet(), this.#context.marks) : undefined;
+    const saving = isSaved ? saveMessage(waiting, this.#host.isDiscreet(), this.#context.marks) : undefined;
     const onDisk = saving === undefined ? 'nothing' : saving.isWhole ? 'whole' : 'count';
-    const queue = this.#push({ number, message, bytes: sizeOf(message.data), onDisk, isRestored: false });
+    const queue = this.#push({ ...waiting, bytes: sizeOf(message.data), onDisk, isRestored: false });
     this.#commit([...(saving === undefined ? [] : [saving.effect]), ...this.#trim(queue)]);
     if (this.#hasEnded) this.#handBack();
     this.#review();
@@ -192,7 +191,7 @@ export class Inbox implements LogGate {
   #handBack(): void {
     for (const queue of this.#queues.values()) {
       const left = queue.needsListener ? this.#remove(queue, ({ onDisk }) => onDisk !== 'whole') : [];
-      const messages = left.map(({ message }) => message).filter((message) => !this.#dropsAsBlocked(message));
+      const messages = left.filter((entry) => !this.#dropsAsBlocked(entry)).map(({ message }) => message);
       if (messages.length > 0) this.#report(unheardEvent(queue.mark, messages.length, messages));
       this.#commit(left.flatMap(forgetEntry));
     }
@@ -242,7 +241,7 @@ export class Inbox implements LogGate {
     if (isRestored) this.#trial = undefined;
     let taken: Promise<void> | void = undefined;
     if (attempts >= MAX_CRASHES) this.#report(poisonEvent(attempts, { id: message.id }, message.src));
-    else if (!this.#dropsAsBlocked(message)) taken = this.#listeners.take(message, isRestored);
+    else if (!this.#dropsAsBlocked(entry)) taken = this.#listeners.take(message, isRestored);
     const done = (): void => this.#commit(isRestored ? [...forgetEntry(entry), forget(TRIAL_KEY)] : forgetEntry(entry));
     if (taken === undefined) return done();
     this.#isBusy = true;
@@ -253,8 +252,8 @@ export class Inbox implements LogGate {
     });
   }
 
-  #dropsAsBlocked(message: Rumor): boolean {
-    const counts = dropIfBlocked(message.src, message.by, this.#context);
+  #dropsAsBlocked({ message, blockEpoch }: Entry): boolean {
+    const counts = dropIfBlockedSince(blockEpoch, message, this.#context, this.#host);
     if (counts !== undefined && counts.length > 0 && needsListener(message))
       this.#host.report({ type: 'counted', what: 'blocked', count: 1 });
     return counts !== undefined;

@@ -20,10 +20,15 @@ interface Content {
   readonly bytes?: Uint8Array;
 }
 
-type SavedMessage = Omit<Rumor, 'data'> & Content;
+type SavedMessage = Omit<Rumor, 'data'> & Content & Pick<Waiting, 'blockEpoch'>;
 
-export interface Restored {
+export interface Waiting {
   readonly number: number;
+  readonly message: Rumor;
+  readonly blockEpoch: number;
+}
+
+export interface Restored extends Omit<Waiting, 'message'> {
   /** `undefined` if its data were not saved, or if the app's schema no longer accepts them. */
   readonly message: Rumor | undefined;
 }
@@ -34,13 +39,12 @@ export function keyOf(number: number): string {
 
 /** @param isDiscreet under `pass`, the disk names no sender */
 export function saveMessage(
-  number: number,
-  { id, mark, data, hops, src, by, person }: Rumor,
+  { number, message: { id, mark, data, hops, src, by, person }, blockEpoch }: Waiting,
   isDiscreet: boolean,
   marks: MarkCodec,
 ): { readonly effect: Effect; readonly isWhole: boolean } {
   const content = contentOf(data, (input) => isCopy(parsed(marks, mark, input)?.data, data));
-  const saved = { id, mark, hops, src: isDiscreet ? UNKNOWN_SENDER : src, by, person, ...content };
+  const saved = { id, mark, hops, src: isDiscreet ? UNKNOWN_SENDER : src, by, person, blockEpoch, ...content };
   return { effect: save(keyOf(number), saved), isWhole: content.form !== 'lost' };
 }
 
@@ -52,14 +56,15 @@ export function isInboxKey(key: string): boolean {
 export function restoreMessages(saved: ReadonlyMap<string, unknown>, marks: MarkCodec): readonly Restored[] {
   return [...saved.keys()]
     .filter(isInboxKey)
-    .map((key) => ({ number: Number(key.slice(PREFIX.length)), message: restoreMessage(saved.get(key), marks) }))
+    .map((key) => restoreMessage(key, saved.get(key), marks))
     .sort((one, other) => one.number - other.number);
 }
 
-export function restoreMessage(value: unknown, marks: MarkCodec): Restored['message'] {
-  const { form, bytes, ...fields } = value as SavedMessage;
+export function restoreMessage(key: string, value: unknown, marks: MarkCodec): Restored {
+  const { form, bytes, blockEpoch, ...fields } = value as SavedMessage;
   const found = form === 'input' ? parsed(marks, fields.mark, dataIn(bytes)) : { data: dataIn(bytes) };
-  return form === 'lost' ? undefined : found && { ...fields, ...found };
+  const message = form === 'lost' ? undefined : found && { ...fields, ...found };
+  return { number: Number(key.slice(PREFIX.length)), message, blockEpoch };
 }
 
 /** @param isMadeOf whether the schema makes the data of an input */

@@ -1,7 +1,8 @@
 /** A block covers all that Bob sends to Ann's app. */
 import { describe, expect, test } from '@jest/globals';
+import { delayWhen, from } from 'rxjs';
 import { fact, poke, watch, type Agent, type PeerId, type Sign } from '../../../src/index.ts';
-import { circleOf, lines, OPEN, type Scene } from './circle.ts';
+import { circleOf, lines, OPEN, type Program, type Scene } from './circle.ts';
 
 /** Both run a plain agent `door`, which performs the effect that its own user pokes it with. */
 async function doors() {
@@ -127,6 +128,39 @@ describe('under `pass`, where the disk names no sender', () => {
     const scene = await waitingAtAnn();
     await scene.circle.pass(60_000);
     expect(later(scene)).toEqual([...lines(4), 'signed']);
+  });
+
+  test.each<[string, Program]>([
+    ['a subscriber', { form: 'bare' }],
+    ['a listener', { form: 'emitter' }],
+    ['an `onAgent`', { form: 'agent' }],
+  ])('a block drops only the earlier lines that wait for %s', async (_, taker) => {
+    const { circle, ann, bob, cat } = await circleOf('bob-ann cat-ann', {
+      all: { form: taker.form === 'emitter' ? 'emitter' : 'bare' },
+      ann: { pass: 'stem', listens: false },
+    });
+    await bob.say('spam');
+    await circle.pass(5_000);
+    await ann.close();
+    await ann.start();
+    await circle.until(ann.node.pals.block(bob.id));
+    await cat.say('after the block');
+    await circle.pass(60_000);
+    await ann.close();
+    await ann.start({ ...taker, listens: true });
+    await circle.pass(5_000);
+    expect([ann.heard, ann.told('missed')]).toEqual([['after the block'], ['blocked 1']]);
+  });
+
+  test('a block drops a line that has gone from the log into `incoming`', async () => {
+    const scene = await waitingAtAnn();
+    const { circle, ann, bob } = scene;
+    await ann.kill();
+    await ann.start({ handle: undefined, incoming: delayWhen(() => from(circle.nap(10_000))) });
+    await circle.pass(1_000);
+    await circle.until(ann.node.pals.block(bob.id));
+    await circle.pass(60_000);
+    expect(later(scene)).toEqual(['signed']);
   });
 
   test('a block while the app is closed drops a line that waits for an update', async () => {
