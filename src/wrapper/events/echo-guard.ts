@@ -9,7 +9,7 @@
  *
  * `#compare` gives the verdict of the first rule that fits an event:
  *
- * 1. It has a delivery's token: an echo. If rule 3 has taken an equal event for that echo, own, once.
+ * 1. It is the first with a delivery's token: an echo. If rule 3 has taken an equal event for that echo, own.
  * 2. `echoes` is false: own.
  * 3. It equals an open delivery: an echo.
  * 4. It has the very data of a delivery that has had no echo, or equal data and its id: an echo.
@@ -109,11 +109,9 @@ export class EchoGuard {
 
   #compare(event: Message, token: unknown, nowMs: () => number): EchoVerdict {
     const known = this.#tokens.get(token as object);
-    if (known?.isMatched === true) {
-      // The equal event that was taken for this echo was the app's own, so this one goes in its place.
-      known.isMatched = false;
-      return 'own';
-    }
+    this.#tokens.delete(token as object);
+    // The equal event that was taken for this echo was the app's own, so this one goes in its place.
+    if (known?.isMatched === true) return 'own';
     if (known !== undefined) return this.#echo(known);
     if (this.#echoes === false) return 'own';
     const current = this.#current;

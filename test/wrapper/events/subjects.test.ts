@@ -46,3 +46,17 @@ test('a ReplaySubject gets each event at once, since it keeps them itself', asyn
   subscribe();
   expect(got).toEqual(['hello']);
 });
+
+test('a received event that the app puts on its Subject again is shared', async () => {
+  const { nodes, settle } = await row(2);
+  const [bus, got] = [new Subject<{ mark: string; data: string }>(), [] as { mark: string; data: string }[]];
+  const [ann] = [await room(nodes[0]), await share(nodes[1], bus)];
+  bus.subscribe((event) => got.push(event));
+  await settle();
+  ann.emitter.emit('chat', 'hello');
+  await settle();
+  const before = ann.got.length;
+  bus.next(got[0]!);
+  await settle();
+  expect(ann.got.slice(before)).toEqual(['hello']);
+});
