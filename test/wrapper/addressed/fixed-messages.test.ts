@@ -62,6 +62,16 @@ test('a wider `tell` among the effects of a handler admits a friend to the later
   expect(cat.got).toEqual(['later']);
 });
 
+test('a narrower `tell` among the effects of a handler counts no loss of the later messages', async () => {
+  const { table, bot, ann, cat } = await Table.seated();
+  await table.after(bot.node.pals.meet(ann.id, ['family']));
+  const onPoke = () => [configure(ONLY_FAMILY), marks.invent('note', { text: 'later', for: {} })];
+  await table.replace(bot, withGossip({ onPoke }, { marks }));
+  await table.after(bot.app.poke('narrow'));
+  await table.pass(60_000);
+  expect([ann.got, cat.got, named(bot, 'stranded')]).toEqual([['later'], [], []]);
+});
+
 describe('an `audience` that reads the selected chat', () => {
   async function selecting(agentOf: (select: (reader: Player) => typeof marks) => Agent) {
     const seats = await Table.seated();

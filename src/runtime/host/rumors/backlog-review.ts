@@ -27,7 +27,7 @@ export class BacklogReview {
     // A friend's new device inherits from the removed one, so backlogs begin before any ends.
     for (const [id, standing] of standings) if (standing === 'owed') this.#begin(id, changedAt ?? after, changedAt);
     exchange.fates.friends.together(() => {
-      for (const [id, standing] of standings) if (standing !== 'owed') this.#end(id, standing);
+      for (const [id, standing] of standings) if (standing !== 'owed') this.#end(id, standing, changedAt);
     });
   }
 
@@ -48,12 +48,12 @@ export class BacklogReview {
     else fates.friends.open(id, start, backlogs.hasRoomFor(id) ? 'unexplained' : 'many-friends');
   }
 
-  #end(id: PeerId, standing: Exclude<Standing, 'owed'>): void {
+  #end(id: PeerId, standing: Exclude<Standing, 'owed'>, changedAt: number | undefined): void {
     const { backlogs, fates, last } = this.#io.exchange;
     const pal = this.#io.exchange.known(id);
     const isOwn = this.#port.friends.isOwn(id);
     if (isOwn) fates.friends.close(id);
-    if (pal?.hasBacklog === true) backlogs.bar(pal, standing === 'excluded' ? 'excluded' : 'parted');
+    if (pal?.hasBacklog === true) backlogs.bar(pal, standing === 'excluded' ? 'excluded' : 'parted', changedAt);
     if (standing === 'left' && !isOwn) fates.friends.open(id, last, 'not-mutual');
     else fates.friends.close(id);
   }
