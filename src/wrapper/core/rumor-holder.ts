@@ -5,7 +5,8 @@
 import type { AgentEvent } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import { strandedEvent } from '../../base/stranded-event.ts';
+import { strandedEvent, type StrandedCode } from '../../base/stranded-event.ts';
+import { groupBy } from '../../base/util/group-by.ts';
 import type { GossipContext } from './gossip-context.ts';
 import { HeldRumors, type HeldLimits, type HeldRoute, type HeldRumor, type Walk } from './held-rumors.ts';
 import { ProxySelector } from './proxy-selector.ts';
@@ -31,12 +32,12 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
   protected readonly context: GossipContext<Body>;
   protected readonly limits: HeldLimits;
   protected readonly held: HeldRumors<Rumor>;
-  #foreign: readonly RumorId[];
+  #foreign: readonly RestoredRumor<Body>[];
   /** The names of the warnings so far. */
   readonly #said = new Set<string>();
 
   constructor(context: GossipContext<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
-    this.#foreign = restored.flatMap(({ id, isForeign }) => (isForeign === true ? id : []));
+    this.#foreign = restored.filter(({ isForeign }) => isForeign === true);
     this.context = context;
     this.limits = limits;
     this.held = new HeldRumors(limits);
@@ -104,8 +105,11 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
 
   /** Gives up the rumors of another network, whose readers are not those of this one. */
   dropForeign(): void {
-    for (const id of this.#foreign) this.drop(id);
-    if (this.#foreign.length > 0) this.context.notice(strandedEvent('other-network', this.#foreign.length));
+    for (const { id } of this.#foreign) this.drop(id);
+    // A proxy that has taken a rumor goes on with it.
+    const codeOf = ({ successor }: RestoredRumor<Body>): StrandedCode =>
+      successor === undefined ? 'other-network' : 'unacknowledged';
+    for (const [code, { length }] of groupBy(this.#foreign, codeOf)) this.context.notice(strandedEvent(code, length));
     this.#foreign = [];
   }
 

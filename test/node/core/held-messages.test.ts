@@ -83,6 +83,15 @@ test('a held line is stranded in another network', async () => {
   expect([bob.heard, ann.told('stranded').at(-1)]).toEqual([['public'], 'other-network 1']);
 });
 
+test('a line that a proxy has taken is no known loss in another network', async () => {
+  const { circle, ann, bob } = await circleOf('ann-bob bob-cat', { all: { ...STEM, network: 'firm' } });
+  await ann.say('passed');
+  await ann.close();
+  await ann.start({ network: 'town' });
+  await circle.pass(300_000);
+  expect([bob.heard, ann.told('stranded'), printed]).toEqual([['passed'], ['unacknowledged 1'], []]);
+});
+
 test.each([true, false])('an entry of 0.12, which names no network, is ours only in the first one: %s', (isFirst) => {
   const entry = { rumor: wireOf('hi', 2), successor: null, deadlineMs: 0, delivered: false };
   const bowl = {
