@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { bufferCount, concatMap, identity, mergeAll, pipe, Subject, zipWith, map } from 'rxjs';
 import { defineMarks, handlers, withGossip, type Agent, type PeerId } from '../../../src/index.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
-import { MAX_WAITING } from '../../../src/wrapper/intercept/pipeline.ts';
+import { MAX_WAITING } from '../../../src/wrapper/intercept/unanswered-inputs.ts';
 import { circleOf } from '../../node/core/circle.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
 import { NOTE, only, Table, type Note } from './table.ts';

@@ -4,7 +4,8 @@ import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import * as rx from 'rxjs';
 import type { Message, Operator } from '../../../src/wrapper/intercept/operator-types.ts';
-import { MAX_WAITING, Pipeline, type Loss } from '../../../src/wrapper/intercept/pipeline.ts';
+import { Pipeline, type Loss } from '../../../src/wrapper/intercept/pipeline.ts';
+import { MAX_WAITING } from '../../../src/wrapper/intercept/unanswered-inputs.ts';
 import { row, share } from '../events/rooms.ts';
 
 interface Tools {
@@ -112,11 +113,11 @@ test('a long mute causes few reports, which list each message once', () => {
 });
 
 test.each(['outgoing', 'incoming'])(
-  '`operator-dropped` has what `%s` misses while `retry` waits',
+  'the messages for `%s` wait while `retry` does, also after a further failure',
   async (direction) => {
     const { nodes, settle } = await row(2);
     const again$ = new rx.Subject<void>();
-    const picks = ({ data }: Message): boolean => data === 'b';
+    const picks = ({ data }: Message): boolean => data === 'b' || data === 'd';
     const operator = rx.pipe(failing({ ms: 0, time: rx.queueScheduler, picks }), rx.retry({ delay: () => again$ }));
     const [writer, reader, got] = [new EventEmitter(), new EventEmitter(), [] as unknown[]];
     reader.on('chat', (text) => got.push(text));
@@ -128,9 +129,33 @@ test.each(['outgoing', 'incoming'])(
     again$.next();
     writer.emit('chat', 'f');
     await settle();
-    const reports = (direction === 'outgoing' ? ann : bob).reported('operator-dropped');
-    expect(got).toEqual(['a', 'f']);
-    expect(reports.flatMap(({ value }) => (value as Message[]).map(({ data }) => data))).toEqual(['c', 'd', 'e']);
-    expect(reports[0]?.reason).toBe(`\`${direction}\` was not subscribed to its input`);
+    expect(got).toEqual(['a', 'c']);
+    again$.next();
+    writer.emit('chat', 'g');
+    await settle();
+    expect(got).toEqual(['a', 'c', 'e', 'f', 'g']);
+    expect((direction === 'outgoing' ? ann : bob).reported('operator-dropped')).toEqual([]);
   },
 );
+
+test('the messages that wait for a retry count as held, and a close hands them back', () => {
+  const picks = ({ data }: Message): boolean => data === 0;
+  const operator = rx.pipe(failing({ ms: 0, time: rx.queueScheduler, picks }), rx.retry({ delay: () => rx.NEVER }));
+  const pipeline = new Pipeline('app.incoming', operator, { later: () => undefined, refusalOf: () => undefined });
+  for (const data of [0, 1, 2]) pipeline.push({ mark: 'line', data });
+  expect(pipeline.held).toBeGreaterThanOrEqual(2);
+  expect(pipeline.close()[0]).toMatchObject({ lost: { count: 2, newest: [{ data: 1 }, { data: 2 }] } });
+});
+
+test('a long backlog passes a retry in order', async () => {
+  const [again$, left] = [new rx.Subject<void>(), [] as unknown[]];
+  const picks = ({ data }: Message): boolean => data === 0;
+  const operator = rx.pipe(failing({ ms: 0, time: rx.queueScheduler, picks }), rx.retry({ delay: () => again$ }));
+  const later = (outcome: Loss | { message: Message }) => left.push('message' in outcome && outcome.message.data);
+  const pipeline = new Pipeline('app.incoming', operator, { later, refusalOf: () => undefined });
+  const all = [...Array(10_000).keys()];
+  for (const data of all) pipeline.push({ mark: 'line', data });
+  again$.next();
+  await Promise.resolve();
+  expect(left).toEqual(all.slice(1));
+});

@@ -159,7 +159,6 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'rumor-holder SPARE_SHARE',
     'object-agent NEARLY_FULL_SHARE',
     'overridden-writes MAX_COMPARISONS',
-    'pipeline MAX_WAITING',
     'push-rules MAX_ATTEMPTS',
     'push-wire MAX_MUTED',
     'rebuilder MAX_PROBLEMS',
@@ -178,6 +177,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'stranger-share STRANGER_SHARE',
     'swept-records SWEPT_SHARE',
     'truncation-plan MAX_WAITING_WINDOWS COPIED_SHARE',
+    'unanswered-inputs MAX_WAITING',
   ],
   'It bounds links and addresses, and messages wait for the next link.': [
     'limits maxCarriedBytesPerSecond maxCarriedBurstBytes maxCarriedBufferedBytes',
@@ -228,6 +228,9 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
   'It can drop unsaved work that a closed tab has left. The search runs no tabs.': [
     'action-receipts MAX_RECEIPTS',
     'state-replica MAX_NEWER_EDITS',
+  ],
+  'It hands back what waits for a retry, with `operator-dropped`. No drawn operator retries after a delay.': [
+    'pipeline MAX_DEFERRED',
   ],
   'Only groups use it.': [
     'friend-device-admission MAX_WELCOMES',
