@@ -26,7 +26,18 @@ const OUTDATED = { versionOfBob: 'without', acceptOfBob: 'all', handlerOfBob: 's
 const EXTRA = at('Ann', 'say', { extra: true, atOnce: 2, briefMs: 300 });
 const killsBob = (faultWrite: number) => ({ fault: 'killedAfter', faultAt: 'Bob', faultWrite }) as const;
 
+const ALONE = [
+  { do: 'wait', by: 'Ann', days: 0.005 },
+  { do: 'say', by: 'Ann' },
+] as const;
+const ELSEWHERE = { do: 'otherNetwork', by: 'Ann' } as const;
+
 export const CORE_FINDINGS = {
+  'batch-takes-first-readers': found('audience', {}, at('Bob', 'batch', { batching: 'spreads', whom: 'Ann' })),
+  'batch-takes-first-moment': found('audience', {}, at('Bob', 'batch', { batching: 'groups', andBack: true })),
+  'lone-author-publishes': found('hidden', { pass: 'stem' }, ...ALONE),
+  'held-line-crosses-networks': found('audience', { open: true, pass: 'stem' }, ...ALONE, ELSEWHERE),
+  'recent-line-crosses-networks': found('audience', { open: true }, ...ALONE, ELSEWHERE),
   'forwarder-skips-backlog': found('arrives', {}, leaves('Cat'), at('Ann', 'say')),
   'any-label-will-do': found('audience', { tellOfBob: 'family' }),
   'seen-before-written': found('arrives', {}, at('Ann', 'say', { othersFailWrite: 2 })),

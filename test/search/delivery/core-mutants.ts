@@ -156,7 +156,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'unread-escapes-block': {
     fault: 'The lines that wait for the first subscriber of `received$` escape a block.',
     rows: ['late', 'block'],
-    changes: [[INBOX, 'dropIfBlocked(message.src, message.by, this.#context)', NOTHING]],
+    changes: [[INBOX, 'dropIfBlockedSince(blockEpoch, message, this.#context, this.#host)', NOTHING]],
   },
   'stranger-escapes-block': {
     fault: "A blocked stranger's waiting lines lose their sender, and so escape the block.",
@@ -196,6 +196,35 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'A line goes to everybody if the schema drops the field that names its reader.',
     rows: ['addressed', 'schema=forgets'],
     changes: [[AUDIENCE, 'droppedReaders(mark, rule.audience, checked.value, data, surplus)', NOTHING]],
+  },
+  'batch-takes-first-readers': {
+    fault: 'A batch that spreads a broadcast brings a private line to everybody.',
+    rows: ['batching=spreads'],
+    changes: [['wrapper/intercept/interception.ts', 'haveOneAudience(members)', 'true']],
+  },
+  'batch-takes-first-moment': {
+    fault: 'A batch brings a line to a friend whom `tell` excluded at its call.',
+    rows: ['batch', 'andBack=true'],
+    changes: [
+      ['wrapper/intercept/interception.ts', 'members ?? (input === undefined ? [] : [input])', '[input ?? {}]'],
+    ],
+  },
+  'lone-author-publishes': {
+    fault: "Under `'stem'`, an author who has no proxy publishes her line herself.",
+    rows: ['pass=stem'],
+    changes: [
+      ['wrapper/core/proxy-passing.ts', 'config.pass === true && !rumor.isToPass && this.proxies.hasAny', 'true'],
+    ],
+  },
+  'held-line-crosses-networks': {
+    fault: 'A line that waits for a proxy goes to a stranger in another network.',
+    rows: ['pass', 'otherNetwork'],
+    changes: [['wrapper/saved/held-rumor-format.ts', 'network !== enteredNetwork.fingerprint', 'false']],
+  },
+  'recent-line-crosses-networks': {
+    fault: 'A stranger in another network gets the recent lines of an open app.',
+    rows: ['otherNetwork'],
+    changes: [['runtime/host/rumors/stored-log.ts', 'networkStart > (parts[0]?.position ?? Infinity)', 'false']],
   },
   'untraced-output-broadcast': {
     fault: 'A line for one friend that `outgoing` has rebuilt gets the readers of that later moment.',

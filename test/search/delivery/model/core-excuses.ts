@@ -73,6 +73,21 @@ export const CORE_EXCUSES = {
       duty.message.by.refused.has(duty.message) &&
       unspent(duty, reportsOn(duty.message, duty.message.by, ['held-spoilt'])),
   },
+  'other-network': {
+    class: 'choice',
+    isCore: true,
+    isTold: true,
+    manual: '`stranded` counts those of yours that nobody has, or that waited for a proxy.',
+    applies: (duty) =>
+      duty.ledger.settings.pass !== undefined &&
+      duty.message.by.movedAt > duty.message.tick &&
+      unspent(
+        duty,
+        reportsOn(duty.message, duty.message.by, ['stranded']).filter(
+          ({ code }) => code === 'other-network' || code === 'unacknowledged',
+        ),
+      ),
+  },
   'block-unsaved': {
     class: 'choice',
     isCore: true,

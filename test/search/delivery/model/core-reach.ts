@@ -153,6 +153,7 @@ function isRecent({ settings, messages }: Ledger, message: Message, reader: Phon
   if (isForFriends || settings.pass || hasSmallLog || messages.length > RECENT.count || size > RECENT.bytes)
     return false;
   return (
+    by.movedAt < tick &&
     [by, reader].every((phone) => phone.policies(tick).every(isOpen)) &&
     by.meetings.some(
       (one) => one.tick > tick && (one.atMs ?? Infinity) < atMs + RECENT.ms && one.peers.includes(reader),

@@ -5,7 +5,7 @@ import { Phone, type List } from './phone.ts';
 
 export type PromiseName =
   | ('arrives' | 'closing' | 'no-needless-loss' | 'audience' | 'once' | 'no-echo' | 'order' | 'refused-stays')
-  | ('same-data' | 'synced')
+  | ('same-data' | 'synced' | 'hidden')
   | ('no-stale' | 'stays-withdrawn' | 'can-withdraw' | 'choice-holds')
   | ('accounted' | 'adds-up' | 'closes' | 'says-why' | 'explains' | 'prints' | 'streams' | 'confirmed')
   | ('links' | 'rests' | 'call-works' | 'no-crash');
@@ -69,6 +69,9 @@ export interface Message extends Draft {
   isWritten?: true;
   /** Its author has blocked this reader, who lacked it, and the relay has had the time to learn that. */
   takenBackFrom?: { readonly reader: Phone; readonly tick: number };
+  /** Under `pass`: those to whom it was passed so far, and the first device that has sent it in any other way. */
+  proxies?: (Phone | undefined)[];
+  publisher?: Phone;
   /** Of an item or a reply, once a device has listed it. */
   address?: string;
   /** A withdrawal after all devices have caught up. */

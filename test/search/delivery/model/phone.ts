@@ -95,6 +95,8 @@ export class Phone {
   removedAt: number | undefined;
   /** Until when it ran a version of the app without items. */
   lackedItemsUntil = 0;
+  /** When it last started in another network. */
+  movedAt = 0;
   /** When its node has started. */
   readonly starts: number[] = [];
   /** When its app has started. */

@@ -127,6 +127,8 @@ export const CORE_STEPS = {
   crashLoop: {},
   deal: {},
   misuse: {},
+  batch: { batching: ['groups', 'spreads', 'rebuilds'], whom: PEOPLE, andBack: [false, true] },
+  otherNetwork: {},
 } as const satisfies { readonly [Name in Step['do']]?: Kind['args'] };
 
 interface Interruption {
@@ -272,6 +274,21 @@ export const SCENES: readonly Scene[] = [
       { do: 'meet', by },
       { do: 'block', by, whom, ...HASTE },
       { do: 'deal', by: whom, ...HASTE },
+    ],
+  },
+  {
+    traits: [{}],
+    steps: (by) => [
+      { do: 'meet', by },
+      { do: 'batch', by, ...HASTE },
+    ],
+  },
+  {
+    traits: [{ tell: 'anybody', hear: 'anybody' }],
+    steps: (by) => [
+      { do: 'wait', by, days: 0.005 },
+      { do: 'say', by, hasty: true, briefMs: 300 },
+      { do: 'otherNetwork', by },
     ],
   },
   { traits: [{}, { form: 'handlers' }], steps: (by, friend) => [...backlog(by, friend), { do: 'crashLoop', by }] },

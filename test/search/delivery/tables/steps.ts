@@ -1,12 +1,14 @@
 /** What users and operators do. A step returns `false` where it does not apply. */
 import { DAY, type Feature, type Person, type Step } from '../history.ts';
 import type { Version } from '../world/app.ts';
+import { batch } from '../world/batches.ts';
 import { deal } from '../world/cards.ts';
 import { closeAtLine, crashLoop, misuse, quit, tick } from '../world/core-actions.ts';
 import * as devices from '../world/device-actions.ts';
 import type { Device } from '../world/device.ts';
 import { farewell } from '../world/farewell.ts';
 import * as lone from '../world/lone-visits.ts';
+import { visitOtherNetwork } from '../world/other-network.ts';
 import * as outbox from '../world/outbox-actions.ts';
 import * as messages from '../world/message-actions.ts';
 import type { Lie, Relay } from '../world/relay.ts';
@@ -44,6 +46,8 @@ export interface Args {
   readonly inHandler?: boolean;
   /** That handler awaits its calls. */
   readonly awaited?: boolean;
+  /** How `outgoing` makes one message of several. */
+  readonly batching?: 'groups' | 'spreads' | 'rebuilds';
   /** Each turn of the event loop takes this long during the step. */
   readonly turnMs?: number;
   /** What `onWatch` does at a friend whom it has accepted. */
@@ -134,7 +138,7 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
 };
 
 export type CoreStepName =
-  | ('farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal' | 'misuse')
+  | ('farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal' | 'misuse' | 'batch' | 'otherNetwork')
   | ('changeClosed' | 'outboxOff' | 'refusedInvite' | 'approve' | 'closeInUpload')
   | ('approveAndQuit' | 'script' | 'secondVerdict' | 'stuck' | 'hearAll');
 
@@ -148,6 +152,8 @@ export const KINDS: Readonly<Record<Step['do'], Kind>> = {
   crashLoop: { needs: 'nothing', run: crashLoop },
   deal: { needs: 'call', run: deal },
   misuse: { needs: 'call', run: misuse },
+  batch: { needs: 'call', run: batch },
+  otherNetwork: { needs: 'nothing', run: visitOtherNetwork },
   changeClosed: { needs: 'node', run: outbox.changeClosed },
   outboxOff: { needs: 'nothing', run: outbox.outboxOff },
   refusedInvite: { needs: 'nothing', run: outbox.refusedInvite },

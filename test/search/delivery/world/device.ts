@@ -31,6 +31,7 @@ import { isBadAddress, isInjected, isOfApp, isRefusal, isUnreachable } from './e
 import { runList, type List } from './list.ts';
 import { noteCells } from './places.ts';
 import { checkCoreReport } from './status-checks.ts';
+import { followStems } from './stems.ts';
 import { EchoingPort, LateEmitter, type Target } from './targets.ts';
 import type { World } from './world.ts';
 
@@ -181,6 +182,7 @@ export class Device extends Computer {
       this.#follow(this.node.events$, (event) => this.#told(event));
       this.#follow(this.node.pals.changes$, () => this.lookAtPolicy());
       this.lookAtPolicy();
+      if (settings.core && settings.pass && noOutbox) followStems(this);
     });
   }
 
