@@ -276,7 +276,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'forwards-past-block': {
     fault: "A node forwards to a blocked friend until its slow agent's queue reaches the block.",
     rows: ['handler=slow'],
-    changes: [[TRUST_LAG, 'exchange.barred.add(peer)', 'void peer']],
+    changes: [[TRUST_LAG, 'exchange.pauses.bar(peer)', 'void peer']],
   },
   'hears-past-block': {
     fault: "A node takes a blocked friend's lines until its slow agent's queue reaches the block.",

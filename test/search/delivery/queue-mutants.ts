@@ -143,13 +143,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'bar-holds-up-everybody': {
     fault: 'While an app has yet to kick a barred friend, it sends nothing to the others.',
     rows: ['farewell'],
-    changes: [
-      [
-        EXCHANGE,
-        '!this.isSilent && this.sendPauses === 0',
-        '!this.isSilent && this.sendPauses + this.barred.size === 0',
-      ],
-    ],
+    changes: [['runtime/exchange/pauses.ts', 'this.#ofRumors > 0', 'this.#ofRumors + this.#barred.size > 0']],
   },
   'readmitted-gets-the-between': {
     fault: 'A friend who is barred and admitted again, before the app has caught up, gets the lines in between.',

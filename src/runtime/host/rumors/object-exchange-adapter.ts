@@ -92,9 +92,9 @@ export class ObjectExchangeAdapter implements ObjectExchange {
   }
 
   pauseAcks(): void {
-    this.#exchange.ackPauses += 1;
+    const resumeAcks = this.#exchange.pauses.pauseAcks();
     const answer = (): void => {
-      this.#exchange.ackPauses -= 1;
+      resumeAcks();
       this.#port.scheduleTurn();
     };
     this.#port.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer });
