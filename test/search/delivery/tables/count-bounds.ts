@@ -479,7 +479,7 @@ export const COUNT_BOUNDS = {
     values: [512],
     load: [{ ...LINE, bytes: 600 }],
     sureLoad: [],
-    gauge: ['runtime/exchange/rumor-log.ts', 'this.#bytesInRam > this.#config.maxBytes'],
+    gauge: ['runtime/exchange/record-cache.ts', 'this.#bytes > this.#maxBytes'],
     home: 'runtime/host/rumors/agent-rumors.ts',
     constant: 'MAX_BYTES',
   },
