@@ -24,7 +24,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'relay-is-one-host': {
     fault: 'the guard allows three dials a minute for a whole relay, which introduces everybody',
     changes: [
-      ['peers/network-layer.ts', 'this.#guard.vet(peer, parseAddress(address).url)', 'this.#guard.vet(peer, address)'],
+      ['peers/network-parts.ts', 'this.guard.vet(peer, parseAddress(address).url)', 'this.guard.vet(peer, address)'],
       ['peers/overlays/member-seeker.ts', 'hasTags && { tags }', 'false'],
     ],
     plan: 4,
@@ -117,7 +117,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'moved-link': {
     fault: 'a node asks for no reservation on a relayed link that its own dial has made direct',
-    changes: [['peers/network-layer.ts', 'isRelayed ? undefined : lastingUrlOf(dialled)', 'undefined']],
+    changes: [['peers/link-events.ts', 'isRelayed ? undefined : lastingUrlOf(dialled)', 'undefined']],
     plan: 'calledBeforeOwnDial',
   },
   'no-firewalls': {
