@@ -1,4 +1,14 @@
-/** Tells the parts of the network layer what happens to the node's links. I/O adapter. */
+/**
+ * Tells the parts of the network layer what happens to the node's links. A link has these states:
+ *
+ *     state     begins                                      who learns of it
+ *     up        with `onUp`                                 addresses, release check, connection manager, local agents
+ *     greeted   after the pals agent and the release check  router, overlays, connection manager
+ *     down      with `onDown`, in either state              all of these
+ *
+ * `onMoved` changes a link's route, and not its state. A link that is refused or replaced is never greeted.
+ * I/O adapter.
+ */
 import { CROWDED } from '../../transport/link-core/inputs-and-effects.ts';
 import type { LinkEvents } from '../../transport/links/options.ts';
 import type { NetworkLayerOptions } from './network-layer-options.ts';
@@ -24,14 +34,17 @@ export function linkEvents(options: NetworkLayerOptions, parts: NetworkParts, di
     },
     onUp: (peer, origin) => {
       const { dialled, host, isRelayed } = origin;
+      // These two precede all sends: one chooses the form of this node's record, and the other must ask first.
       parts.addresses.linkUp(peer, origin);
       parts.releaseCheck.linkUp(peer);
+      // Note what the link proves about addresses, before a listener or the connection manager acts on it.
       if (dialled === undefined && !isRelayed) parts.directAddresses.inboundFrom(host);
       const address = lastingUrlOf(dialled);
       if (address !== undefined) parts.addresses.worked(peer, address);
       if (dialled !== undefined && parts.isPal(peer)) parts.guard.named([dialled]);
       if (address !== undefined && !isRelayed) parts.bootstrap.reached(address, host);
       events.emit({ type: 'link-up', peer, dialled: dialled !== undefined, via: isRelayed ? 'carried' : 'direct' });
+      // The record precedes the hello and the manager's requests: a peer's release check expects it first.
       parts.addresses.showTo(peer);
       parts.driver.dispatch({ type: 'Linked', peer, address, isRelayed });
       const link = parts.connections.get(peer)?.link;
@@ -64,6 +77,7 @@ export function linkEvents(options: NetworkLayerOptions, parts: NetworkParts, di
       parts.addresses.linkDown(peer);
       const dialled = parts.connections.get(peer)?.link?.address;
       if (dialled !== undefined) parts.bootstrap.ended(dialled, reason === CROWDED);
+      // The manager forgets the link here, so the `greet` that the release check calls below does nothing.
       parts.driver.dispatch({ type: 'LinkLost', peer, reason, isBroken });
       events.emit({ type: 'link-down', peer, reason });
       parts.releaseCheck.linkDown(peer);
