@@ -41,3 +41,8 @@ export const STEMS_WIRE = '/~/gossip/stems';
 /** The mark of the fact on {@link STEMS_WIRE} with which a closing node hands its stems to their proxies. */
 export const HAND_OVER = 'hand-over';
 export const STEMS_PEEK = '/x/~/gossip/stems';
+
+/** @param agent one under `withGossip`, or `undefined` if it is not running */
+export function stemsOf(agent: { peek(path: string): unknown } | undefined): StemsView | undefined {
+  return agent?.peek(STEMS_PEEK) as StemsView | undefined;
+}

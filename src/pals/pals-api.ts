@@ -11,6 +11,7 @@ import type { InviteOptions, Invites } from './invites.ts';
 import type { PalsCommandPort } from './command-pals.ts';
 import type { PalsCommand } from './messages.ts';
 import type { Friend, PalsHandle } from './pals-handle.ts';
+import { palsView } from './pals-view.ts';
 import { peopleStream } from './people-stream.ts';
 
 export interface BlockChange {
@@ -77,6 +78,7 @@ export class PalsApi implements PalsHandle {
   readonly changes$: Observable<PalsEvent>;
   readonly people$: Observable<readonly Friend[]>;
   readonly #app: PalsCommandPort;
+  readonly #view = palsView<never>((path) => this.#app.peek(path));
   readonly #invites: Invites;
   readonly #known: PeopleLookup;
   readonly #waits: InviteWaits | undefined;
@@ -183,11 +185,11 @@ export class PalsApi implements PalsHandle {
   }
 
   blocked(): readonly PeerId[] {
-    return this.#app.peek('/blocked') as readonly PeerId[];
+    return this.#view('/blocked');
   }
 
   forgotten(): readonly PeerId[] {
-    return this.#app.peek('/forgotten') as readonly PeerId[];
+    return this.#view('/forgotten');
   }
 
   #devicesOf(peer: PeerId): readonly PeerId[] {
@@ -203,13 +205,13 @@ export class PalsApi implements PalsHandle {
   /** Emits after a record of the friend graph has changed. */
   static changed$(pals: PalsApi): Observable<unknown> {
     return (pals.#app.changed$ ?? EMPTY).pipe(
-      map(() => pals.#app.peek('/revision')),
+      map(() => pals.#view('/revision')),
       distinctUntilChanged(),
     );
   }
 
   static recordOf(pals: PalsApi, peer: PeerId): PalRecord {
-    return (pals.#app.peek(`/record/${peer}`) as PalRecord | undefined) ?? STRANGER;
+    return pals.#view(`/record/${peer}`) ?? STRANGER;
   }
 
   /** One attempt of a wait, which the user can give up. */
@@ -242,23 +244,23 @@ export class PalsApi implements PalsHandle {
   }
 
   targets(list?: string): readonly PeerId[] {
-    return this.#app.peek(pathOf('/targets', list)) as readonly PeerId[];
+    return this.#view(pathOf('/targets', list));
   }
 
   leeches(): readonly PeerId[] {
-    return this.#app.peek('/leeches') as readonly PeerId[];
+    return this.#view('/leeches');
   }
 
   mutuals(list?: string): readonly PeerId[] {
-    return this.#app.peek(pathOf('/mutuals', list)) as readonly PeerId[];
+    return this.#view(pathOf('/mutuals', list));
   }
 
   receipts(): ReadonlyMap<PeerId, boolean> {
-    return this.#app.peek('/receipts') as ReadonlyMap<PeerId, boolean>;
+    return this.#view('/receipts');
   }
 
   lists(): readonly string[] {
-    return this.#app.peek('/lists') as readonly string[];
+    return this.#view('/lists');
   }
 
   async invite(options?: InviteOptions): Promise<string> {
@@ -292,7 +294,7 @@ export class PalsApi implements PalsHandle {
   }
 }
 
-function pathOf(all: string, list: string | undefined): string {
+function pathOf<All extends string>(all: All, list: string | undefined): All | `${All}/${string}` {
   if (list === undefined) return all;
   expectText('list', list);
   return `${all}/${list}`;

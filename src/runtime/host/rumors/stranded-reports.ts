@@ -1,7 +1,7 @@
 /** Runs the audit of an agent's own rumors, and turns its counts into `stranded` and `undelivered`. I/O adapter. */
 import type { Fate, Stranded } from '../../exchange/own-fates.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { STEMS_PEEK, type StemsView } from '../../../base/stems.ts';
+import { stemsOf } from '../../../base/stems.ts';
 import { strandedEvent, type StrandedCode } from '../../../base/stranded-event.ts';
 import type { AgentRumorsPort, ExchangeIoAdapter } from './exchange-io-adapter.ts';
 
@@ -43,7 +43,7 @@ export class StrandedReports {
   closing(): void {
     const { exchange, outbox, catchesUpAll } = this.#io;
     const { keepsRumors, friends, runner } = this.#port;
-    const stems = runner.peek(STEMS_PEEK) as StemsView | undefined;
+    const stems = stemsOf(runner);
     const { fates } = exchange;
     const count = catchesUpAll
       ? 0
