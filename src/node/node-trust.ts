@@ -3,6 +3,7 @@ import type { Trust } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 import { PALS } from '../pals/messages.ts';
 import type { PeopleLookup } from '../pals/pals-api.ts';
+import { palsView } from '../pals/pals-view.ts';
 import { trustOf } from '../pals/trust-of.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { GroupsPart } from './groups-part.ts';
@@ -18,11 +19,11 @@ export function nodeTrust({ known, host, part }: NodeTrustPort): Trust {
   const peek = (path: string): unknown => host().peek(PALS, path);
   return {
     ...trustOf(peek, known, () => host().agent(PALS)?.runner.savedStamp),
-    listed: (list) => peek(`/${list}`) as readonly PeerId[] | undefined,
+    listed: (list) => palsView(peek)(`/${list}`),
     isRemoved: (peer) => part().isRemoved(peer),
     isCutOff: () => part().isCutOff === true,
     // Nobody is presumed while the pals agent is not running.
-    hasAddedUser: (peer) => peek('/revision') !== undefined && part().gestures?.hasAddedUser(peer) === true,
+    hasAddedUser: (peer) => palsView(peek)('/revision') !== undefined && part().gestures?.hasAddedUser(peer) === true,
     isUnaware: (peer, config) =>
       part().gestures?.isUnaware(peer) === true && !Object.values(config ?? {}).includes('anybody'),
     personOf: (peer) => part().personOf(peer),
@@ -32,4 +33,9 @@ export function nodeTrust({ known, host, part }: NodeTrustPort): Trust {
     choicesOf: (agent) => part().choicesOf(agent),
     warnings: () => part().warnings(),
   };
+}
+
+/** The name that a pal has sent, which is only its claim. */
+export function sentName(host: Host, peer: PeerId): string | undefined {
+  return palsView((path) => host.peek(PALS, path))(`/name/${peer}`);
 }

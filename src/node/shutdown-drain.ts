@@ -4,12 +4,12 @@
  */
 import { filter, firstValueFrom } from 'rxjs';
 import type { Clock } from '../base/clock.ts';
-import { HAND_OVER, STEMS_PEEK, STEMS_WIRE, type StemsView } from '../base/stems.ts';
+import { HAND_OVER, STEMS_WIRE, stemsOf } from '../base/stems.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { Subscriber } from '../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import { HOLDING_PEEK } from '../wrapper/saved/peek-paths.ts';
+import { GossipView } from '../wrapper/gossip-view.ts';
 import type { RunningApp } from './running-app.ts';
 
 /** How many rumors each connected peer has not acknowledged. */
@@ -154,11 +154,11 @@ export class ShutdownDrain {
     const host = this.#host;
     const passing = [...apps.values()].filter(({ name }) => {
       const exchange = host.rumors(name)?.exchange;
-      return exchange !== undefined && (exchange.isDiscreet || host.peek(name, HOLDING_PEEK) === true);
+      return exchange !== undefined && (exchange.isDiscreet || new GossipView(host.agent(name)?.runner).isHolding);
     });
     if (passing.length === 0) return undefined;
     const handOver = async ({ name, changed$ }: RunningApp): Promise<void> => {
-      const isAnswered = (): boolean => (host.peek(name, STEMS_PEEK) as StemsView | undefined)?.awaitsProxy() !== true;
+      const isAnswered = (): boolean => stemsOf(host.agent(name)?.runner)?.awaitsProxy() !== true;
       await new Promise<void>((done) => host.deliver(name, STEMS_WIRE, HAND_OVER, null, done));
       if (!isAnswered()) await firstValueFrom(changed$.pipe(filter(isAnswered)), { defaultValue: undefined });
     };
