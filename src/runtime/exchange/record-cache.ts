@@ -24,6 +24,8 @@ export class RecordCache {
   #oldest = 1;
   /** The total size of `RumorTable.records`. */
   #bytes = 0;
+  /** The rumors that {@link trim} must skip: their copies wait for the disk, and have no position there yet. */
+  readonly #copied = new Set<number>();
   /** Records loaded from the journal, by rumor number. `undefined` while loading, and empty if the record is gone. */
   readonly #loaded = new Map<number, Uint8Array | undefined>();
 
@@ -40,16 +42,21 @@ export class RecordCache {
 
   /** Keeps a record that waits for the disk. */
   put(slot: number, record: Uint8Array<ArrayBuffer>): void {
-    const { records } = this.#rumors;
+    const { records, numbers } = this.#rumors;
     const before = records[slot];
     if (before === undefined) this.#bytes += record.length;
-    else giveBack(before.buffer);
+    else {
+      giveBack(before.buffer);
+      this.#copied.add(numbers[slot]!);
+    }
     records[slot] = record;
   }
 
   /** The record is on disk. An old rumor's copy leaves RAM now, since {@link trim} does not come back to it. */
   wrote(slot: number): void {
-    if (this.#rumors.numbers[slot]! < this.#oldest) this.free(slot);
+    const number = this.#rumors.numbers[slot]!;
+    this.#copied.delete(number);
+    if (number < this.#oldest) this.free(slot);
   }
 
   /** @returns a rumor's record; `undefined` while it is being read from the journal, `null` if it is gone */
@@ -74,20 +81,21 @@ export class RecordCache {
 
   /** Evicts a rumor's record, and its parsed form. */
   free(slot: number): void {
-    const { records, sizes } = this.#rumors;
+    const { records, numbers, sizes } = this.#rumors;
     const record = records[slot];
     if (record === undefined) return;
     giveBack(record.buffer);
     records[slot] = undefined;
+    this.#copied.delete(numbers[slot]!);
     this.#rumors.takeParsed(slot);
     this.#bytes -= sizes[slot]!;
   }
 
-  /** Evicts the oldest records until the cache fits `maxBytes`. Those of rumors after `written` stay. */
+  /** Evicts the oldest records until the cache fits `maxBytes`. Those that wait for the disk stay. */
   trim(written: number): void {
     while (this.#bytes > this.#maxBytes && this.#oldest <= written) {
       const slot = this.#rumors.slotOf(this.#oldest);
-      if (slot >= 0) this.free(slot);
+      if (slot >= 0 && !this.#copied.has(this.#oldest)) this.free(slot);
       this.#oldest += 1;
     }
     assert(this.#bytes >= 0, 'the bytes of a rumor are freed once');

@@ -16,6 +16,24 @@ test('a rumor that is copied forward keeps its number and its time across a rest
   expect([rumors.numbers[rumors.find(idOf('old'), 0)], ann.exchange.routeOf(idOf('old'))?.at]).toEqual([1, before]);
 });
 
+test('a rumor can be read while its copy waits for the disk, although the cache is over its size', () => {
+  const [ann] = apart({ maxBytes: 100 });
+  ann.publish('earlier'.repeat(50));
+  settle(ann);
+  // From now on, the positions of the entries differ from those of the journal.
+  ann.restart();
+  ann.publish('old');
+  settle(ann);
+  const { log } = ann.exchange.parts;
+  const slot = log.rumors.slotOf(2);
+  const record = log.read(slot)?.slice();
+  ann.exchange.rewrite(2);
+  ann.publish('large'.repeat(50));
+  expect(log.read(slot)).toEqual(record);
+  settle(ann);
+  expect([log.rumors.records[slot], log.read(slot)]).toEqual([undefined, record]);
+});
+
 test('after a restart, the app learns which of the waiting rumors the earlier run did not forward', () => {
   const [ann, bob] = [new TestPeer('ann'), new TestPeer('bob')];
   ann.link(bob);
