@@ -62,12 +62,15 @@ export async function batch(device: Device, { batching = 'groups', whom, andBack
   if (friends.length === 0 || [device, ...friends].some(({ disk, uplink }) => disk.mayFail || !uplink.isGood))
     return false;
 
-  const name = `batches-${ledger.tick()}`;
-  const run = (one: Device, options?: object) => one.call(one.node.run(name, withGossip({}, { events, ...options })));
+  const chat = `batches-${ledger.tick()}`;
+  const run = (one: Device, options?: object) => one.call(one.node.run(chat, withGossip({}, { events, ...options })));
   const app = await run(device, { outgoing: OPERATORS[batching] });
   const apps = [app];
   const losses: string[] = [];
-  app.events$.subscribe((event) => /^(failed|stranded)$/.test(event.name) && losses.push(event.name));
+  const isReader = (peer: string | undefined): boolean => peer === undefined || friends.some(({ id }) => id === peer);
+  app.events$.subscribe(
+    ({ name, peer }) => (name === 'failed' || (name === 'stranded' && isReader(peer))) && losses.push(name),
+  );
   /** The readers that each line has yet to reach. */
   const due = new Map<string, Set<Device>>();
   for (const friend of friends) {
@@ -96,6 +99,8 @@ export async function batch(device: Device, { batching = 'groups', whom, andBack
   const isOver = (): boolean => [...due.values()].every(({ size }) => size === 0);
   await world.until(() => isOver() || losses.length > 0, MINUTE);
   await machine.time.pass(WINDOW_MS);
+  // A crash ends the chat, and no later start reports what it held.
+  if (!device.isOn) return false;
   if (!isOver() && losses.length === 0) ledger.broke('accounted', `A batch of ${phone.name} is lost without an event`);
   if (!narrows && (confidant === undefined || batching === 'groups') && losses.length > 0)
     ledger.broke('no-needless-loss', `${phone.name} is told ${losses[0]} of a batch with one audience`);
