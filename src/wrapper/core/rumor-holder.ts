@@ -105,8 +105,12 @@ export abstract class RumorHolder<Body, Rumor extends HeldRumor<Body> = HeldRumo
 
   /** Gives up the rumors of another network, whose readers are not those of this one. */
   dropForeign(): void {
-    for (const { id } of this.#foreign) this.drop(id);
-    // A proxy that has taken a rumor goes on with it.
+    for (const { id, successor, delivered } of this.#foreign) {
+      // A proxy that has taken a rumor goes on with it, so the agent must not get it anew in that network.
+      if (successor !== undefined && delivered)
+        this.context.emit({ type: 'Remember', id, hops: 0, delivered, relayed: false });
+      this.drop(id);
+    }
     const codeOf = ({ successor }: RestoredRumor<Body>): StrandedCode =>
       successor === undefined ? 'other-network' : 'unacknowledged';
     for (const [code, { length }] of groupBy(this.#foreign, codeOf)) this.context.notice(strandedEvent(code, length));
