@@ -14,7 +14,6 @@ const MAX_GLUED = 40;
  * signature decides where the link ends. @returns the text itself if it has no whole link
  */
 export function repairedLink(text: string): string {
-  if (inviteIn(text) !== undefined) return text;
   const [link = ''] = /hearsay:invite\?v=\d+&i=[\w-]{1,6000}/.exec(text.replace(/%0[ad]/gi, '')) ?? [];
   const candidates = Array.from({ length: MAX_GLUED + 1 }, (_, cut) => link.slice(0, link.length - cut));
   return candidates.find((one) => inviteIn(one) !== undefined) ?? text;
