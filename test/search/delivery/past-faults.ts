@@ -10,6 +10,11 @@ const NOTE_FOR_LABEL: readonly Step[] = [
 ];
 
 export const PAST_FAULTS: Readonly<Record<string, History>> = {
+  'a line stays in the log if `incoming` completes while the app closes': {
+    seed: 25,
+    settings: { core: true, incomingOfBob: 'ends', handlerOfBob: 'slow' },
+    steps: [{ do: 'closeAtLine', by: 'Bob' }],
+  },
   'own lines that the journal has dropped are stranded, although a friend acknowledges their empty records': {
     seed: 15500591,
     settings: {
