@@ -38,7 +38,7 @@ const attaching = rowsUnder('purpose').map(([, files, imports]) => ({
 /** The folders and files of groups, by tier, from the top down. */
 const tiers = rowsUnder('tier').map(([, parts]) => namesIn(parts));
 
-const EXTENSIONS = '^src/extensions/';
+const EXTENSIONS = '^src/(extensions|full)/';
 const within = (folders) => `^src/(${folders.join('|')})/`;
 const exactly = (files) => `^src/(${files.join('|')})$`;
 const inGroups = (parts) => `^src/extensions/groups/(${parts.join('|')})(/|$)`;
@@ -53,7 +53,7 @@ function importsOnly(name, folder, allowed, exempt = []) {
   return forbid(
     name,
     { path: within([folder]), ...(exempt.length > 0 && { pathNot: within(exempt) }) },
-    { path: '^src/', pathNot: within(isOfCore ? [...allowed, 'extensions'] : allowed) },
+    { path: '^src/', pathNot: within(isOfCore ? [...allowed, 'extensions', 'full'] : allowed) },
   );
 }
 

@@ -24,7 +24,7 @@ const below = dice(Number(flags.seed));
 const random = () => (1 + below(2 ** 30)) / 2 ** 30;
 const paths = ['index', 'node/node-core', 'base/random', 'base/util/lazy-import', 'base/util/public-api-facade'];
 paths.push(
-  'node/node',
+  'full/node',
   'extensions/outbox/push/push-registrar',
   'tools/sim/apps/virtual-time',
   'tools/sim/apps/simulated-links',

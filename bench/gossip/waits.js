@@ -20,8 +20,8 @@ const COLUMNS = ['round trips', 'phone: first item, s', 'last item, s', 'at rest
 const NARROW_COLUMNS = ['narrow: first item, s', 'last item, s', 'down, kB'];
 
 const { values: flags, positionals } = parseArgs({ allowPositionals: true, options: { baseline: { type: 'string' } } });
-const own = await loadBuild(resolve(import.meta.dirname, '../..'), 'node/relay-node');
-const baseline = flags.baseline && (await loadBuild(resolve(flags.baseline), 'node/relay-node'));
+const own = await loadBuild(resolve(import.meta.dirname, '../..'), 'full/relay-node');
+const baseline = flags.baseline && (await loadBuild(resolve(flags.baseline), 'full/relay-node'));
 
 /** @param {unknown} code @param {import('../lib/waits.js').Scene} scene */
 async function figuresOf(code, scene) {

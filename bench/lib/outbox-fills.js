@@ -6,7 +6,7 @@ import { SEED } from './relay-user.js';
 
 const { outboxIdOf } = await built('extensions/keepers/outbox-wire');
 const { encodePayload } = await built('marks/payload-cbor-codec');
-const { startRelayNode } = await built('node/relay-node');
+const { startRelayNode } = await built('full/relay-node');
 const { PostgresDatabase } = await built('tools/cli/relay/postgres/postgres-database');
 const { identityFromSeed } = await built('transport/identity');
 

@@ -1,5 +1,5 @@
 /** People who visit for a moment, as whole nodes with a relay in simulated time. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { MemoryLevel } from 'memory-level';
@@ -48,8 +48,11 @@ export function drawVisits(perDay, allDays, below) {
  * @param {string} checkout @param {string[]} more further modules, below dist @returns {Promise<any>}
  */
 export async function loadBuild(checkout, ...more) {
-  const load = (/** @type {string} */ path) => import(String(pathToFileURL(join(checkout, 'dist', `${path}.js`))));
-  const paths = ['index', 'node/node', 'base/random', 'base/util/lazy-import', 'tools/sim/apps/virtual-time', ...more];
+  // A baseline of 0.12 has the files of `full` in `node`.
+  const full = existsSync(join(checkout, 'dist/full')) ? 'full/' : 'node/';
+  const load = (/** @type {string} */ path) =>
+    import(String(pathToFileURL(join(checkout, 'dist', `${path.replace(/^full\//, full)}.js`))));
+  const paths = ['index', 'full/node', 'base/random', 'base/util/lazy-import', 'tools/sim/apps/virtual-time', ...more];
   const code = Object.assign({}, ...(await Promise.all([...paths, 'tools/sim/apps/simulated-links'].map(load))));
   await code.loadAll();
   return code;

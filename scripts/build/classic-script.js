@@ -37,7 +37,7 @@ const bundle = (entry, options) =>
 /** @param {string} into a folder */
 export async function buildScript(into) {
   const rest = await bundle('sharing-with-bar', { format: 'esm', plugins: [withoutKeeper] });
-  const keeper = await bundle('../../../node/open-keeper-chunk', { format: 'esm' });
+  const keeper = await bundle('../../../full/open-keeper-chunk', { format: 'esm' });
   const [{ text }] = rest.outputFiles;
   // A cache must not pair the files of two releases.
   const path = `./${REST}?v=${createHash('sha256').update(text).digest('hex').slice(0, 8)}`;

@@ -9,7 +9,7 @@ import type * as facade from '../../src/base/util/public-api-facade.ts';
 import type * as index from '../../src/index.ts';
 import type * as stores from '../../src/integrations/stores/index.ts';
 import type * as yjs from '../../src/integrations/yjs/index.ts';
-import type * as node from '../../src/node/node.ts';
+import type * as node from '../../src/full/node.ts';
 
 /** The modules of a build, each as `<name>.mjs`. The types are today's, so a release can lack parts of them. */
 export interface Modules {
@@ -26,6 +26,7 @@ export interface Modules {
 const SOURCES: readonly (readonly [keyof Modules, string])[] = [
   ['index', 'index'],
   ['node/node', 'node/node'],
+  ['node/node', 'full/node'],
   ['yjs', 'yjs'],
   ['yjs', 'integrations/yjs/index'],
   ['stores', 'integrations/stores/index'],

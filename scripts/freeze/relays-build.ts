@@ -7,7 +7,7 @@ import { build } from 'esbuild';
 import type * as facade from '../../src/base/util/public-api-facade.ts';
 import type * as registrar from '../../src/extensions/outbox/push/push-registrar.ts';
 import type * as yjs from '../../src/integrations/yjs/index.ts';
-import type * as relayNode from '../../src/node/relay-node.ts';
+import type * as relayNode from '../../src/full/relay-node.ts';
 import type * as postgres from '../../src/tools/cli/relay/postgres/postgres-database.ts';
 import { checkOut, ROOT } from './build-release.ts';
 import type { Library } from './nodes.ts';
@@ -22,6 +22,7 @@ const SOURCES = [
   'integrations/yjs/index',
   'base/util/public-api-facade',
   'node/relay-node',
+  'full/relay-node',
   'outbox/push/push-registrar',
   'extensions/outbox/push/push-registrar',
   'tools/cli/relay/postgres/postgres-database',

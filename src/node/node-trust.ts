@@ -5,7 +5,7 @@ import { PALS } from '../pals/messages.ts';
 import type { PeopleLookup } from '../pals/pals-api.ts';
 import { trustOf } from '../pals/trust-of.ts';
 import type { Host } from '../runtime/host/host.ts';
-import type { GroupsPart } from './groups-part.ts';
+import type { GroupsPart } from './extensions-part.ts';
 
 /** The host and the part are made later, since they need the trust. */
 interface NodeTrustPort {

@@ -2,7 +2,7 @@
 import { nextTurn } from '#platform';
 import { HearsayError } from '../base/errors.ts';
 import type { PeerId } from '../base/ids.ts';
-import type { NodeSetup } from './groups-part.ts';
+import type { NodeSetup } from './extensions-part.ts';
 import type { Problems } from './problems/problems.ts';
 
 export class TrustGate {

@@ -18,7 +18,7 @@ import { PushRegistrar } from '../../src/extensions/outbox/push/push-registrar.t
 import * as today from '../../src/index.ts';
 import type { Group, LogFields } from '../../src/index.ts';
 import * as yjs from '../../src/integrations/yjs/index.ts';
-import { startRelayNode } from '../../src/node/relay-node.ts';
+import { startRelayNode } from '../../src/full/relay-node.ts';
 import type { KeeperDatabase } from '../../src/store/keeper/keeper-database.ts';
 import type { SetClock } from '../support/clock.ts';
 import { expectSoon, type OpenFixture } from './open-fixture.ts';

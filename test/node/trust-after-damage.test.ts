@@ -7,7 +7,7 @@ import type { MemoryLevel } from 'memory-level';
 import { firstValueFrom } from 'rxjs';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { defineMarks, withGossip, type HearsayNode, type NodeEvent } from '../../src/index.ts';
-import { startRelayNode } from '../../src/node/relay-node.ts';
+import { startRelayNode } from '../../src/full/relay-node.ts';
 import { VIEW } from '../../src/store/database/abstract-level-operations.ts';
 import { agentKey, AgentPart, JOURNAL_RANGE } from '../../src/store/database/key-layout.ts';
 import { repairMarkerIn } from '../../src/store/database/repair-marker.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { NodeEvent } from '../../src/index.ts';
-import type { NodeSetup } from '../../src/node/groups-part.ts';
+import type { NodeSetup } from '../../src/node/extensions-part.ts';
 import { Problems } from '../../src/node/problems/problems.ts';
 import { TrustGate } from '../../src/node/trust-gate.ts';
 import { ANN, CAT } from '../pals/friends.ts';

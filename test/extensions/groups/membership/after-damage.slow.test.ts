@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { Group, HearsayNode, NodeEvent } from '../../../../src/index.ts';
-import type { Node } from '../../../../src/node/node.ts';
+import type { Node } from '../../../../src/full/node.ts';
 import { withChecksum } from '../../../../src/store/database/checksum.ts';
 import { befriend, newRemains, next, type Remains } from '../../../support/nodes.ts';
 import { turn, until } from '../../../support/until.ts';

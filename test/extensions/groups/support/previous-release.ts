@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import { newSecret } from '../../../../src/extensions/groups/keys/keyring.ts';
 import type { HearsayNode, NodeOptions } from '../../../../src/index.ts';
-import { startNode, type Node } from '../../../../src/node/node.ts';
+import { startNode, type Node } from '../../../../src/full/node.ts';
 import { fileOf, PREVIOUS, versionOf } from '../../../support/version.ts';
 import type { Device, Timed } from './timed.ts';
 import type { Founding } from './under-v2.ts';

@@ -1,7 +1,7 @@
 /** A node founds groups under protocol v3 only. Tests of v2, which 0.12 can found, change the record that it saves. */
 import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { HearsayNode } from '../../../../src/index.ts';
-import type { Node } from '../../../../src/node/node.ts';
+import type { Node } from '../../../../src/full/node.ts';
 
 export interface Founding {
   /** The protocol version of the groups that the node founds. */

@@ -10,7 +10,7 @@ import { moveV1Groups } from '../../../../../src/extensions/groups/lifecycle/fro
 import type { Group } from '../../../../../src/index.ts';
 import { openDoc } from '../../../../../src/integrations/yjs/index.ts';
 import { dataIn } from '../../../../../src/marks/payload-cbor-codec.ts';
-import type { Node } from '../../../../../src/node/node.ts';
+import type { Node } from '../../../../../src/full/node.ts';
 import { openStore } from '../../../../../src/store/open-store.ts';
 import type { Store } from '../../../../../src/store/store.ts';
 import { PREVIOUS, versionOf } from '../../../../support/version.ts';

@@ -5,7 +5,7 @@ import type { GroupHandle } from '../../../../../src/extensions/groups/api/group
 import { openDoc } from '../../../../../src/integrations/yjs/index.ts';
 import { done, rolesAt, startAll, stopAll } from '../../roles/ranked.ts';
 import { Timed, type Device } from '../../support/timed.ts';
-import type { Node } from '../../../../../src/node/node.ts';
+import type { Node } from '../../../../../src/full/node.ts';
 
 /** A new member, who ignores an upgrade until its next start. */
 async function stayingOnV2(world: Timed, name: string, inviter: Device): Promise<Device> {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals';
-import { NamedPipe } from '../../../src/extensions/control/named-pipe.ts';
+import { NamedPipe } from '../../../src/node/control/named-pipe.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'hearsay-pipe-'));
 afterAll(() => rmSync(home, { recursive: true }));
