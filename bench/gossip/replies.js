@@ -22,7 +22,7 @@ const { values: flags } = parseArgs({
 });
 const below = dice(Number(flags.seed));
 const random = () => (1 + below(2 ** 30)) / 2 ** 30;
-const paths = ['index', 'node/node-core', 'base/random', 'base/util/lazy-import', 'base/util/public-api-facade'];
+const paths = ['index', 'node/root/node-core', 'base/random', 'base/util/lazy-import', 'base/util/public-api-facade'];
 paths.push(
   'full/node',
   'extensions/outbox/push/push-registrar',

@@ -11,7 +11,7 @@ import {
   type PeerId,
   type Rumor,
 } from '../../src/index.ts';
-import { logApp, logNode } from '../../src/node/logger.ts';
+import { logApp, logNode } from '../../src/node/root/logger.ts';
 import { Paper } from '../tools/cli/command.ts';
 import { ManualClock } from '../support/clock.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';

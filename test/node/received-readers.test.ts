@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { firstValueFrom, switchMap, take, tap, type Observable } from 'rxjs';
 import { defineMarks, withGossip, type Agent, type HearsayNode } from '../../src/index.ts';
-import { liveOf } from '../../src/node/received-readers.ts';
+import { liveOf } from '../../src/node/handles/received-readers.ts';
 import { befriend } from '../support/nodes.ts';
 import { row } from '../wrapper/events/rooms.ts';
 import { eventsOf } from '../extensions/replicas/object/shared.ts';

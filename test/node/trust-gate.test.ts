@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { NodeEvent } from '../../src/index.ts';
-import type { NodeSetup } from '../../src/node/extensions-part.ts';
+import type { NodeSetup } from '../../src/node/root/extensions-part.ts';
 import { Problems } from '../../src/node/problems/problems.ts';
-import { TrustGate } from '../../src/node/trust-gate.ts';
+import { TrustGate } from '../../src/node/root/trust-gate.ts';
 import { ANN, CAT } from '../pals/friends.ts';
 import { turn } from '../support/until.ts';
 

@@ -1,7 +1,7 @@
 /** `pals.redeem` and `node.accept` with `wait`. */
 import { expect, test } from '@jest/globals';
 import { implementationOf } from '../../src/base/util/public-api-facade.ts';
-import type { GroupsPart } from '../../src/node/extensions-part.ts';
+import type { GroupsPart } from '../../src/node/root/extensions-part.ts';
 import type { HearsayNode } from '../../src/index.ts';
 import { ManualClock } from '../support/clock.ts';
 import { next, TestNetwork } from '../support/nodes.ts';

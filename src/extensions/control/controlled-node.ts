@@ -1,6 +1,6 @@
 /** The interface through which the control socket uses its node. */
 import type { Observable } from 'rxjs';
-import type { App, RunningApp } from '../../node/running-app.ts';
+import type { App, RunningApp } from '../../node/handles/running-app.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { GroupManager } from '../groups/group-manager.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
@@ -9,7 +9,7 @@ import type { KeeperUsage } from '../keepers/wire.ts';
 import type { PalLinkStatus } from '../../network/peers/connections/pal-link-status.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
 import type { Host } from '../../runtime/host/host.ts';
-import type { HearsayNode } from '../../node/hearsay-node.ts';
+import type { HearsayNode } from '../../node/api/gossip-node.ts';
 import type { RemotePort } from './remote-config.ts';
 
 /** The name of the local agent that answers a peek with the URL of the node's web page, if the node serves one. */

@@ -4,7 +4,7 @@
  */
 import { firstValueFrom, type Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
-import type { HearsayNode } from '../../node/hearsay-node.ts';
+import type { HearsayNode } from '../../node/api/gossip-node.ts';
 import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts';
 
 export class NearbyPeopleSearch {

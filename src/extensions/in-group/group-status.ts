@@ -7,7 +7,7 @@ import { notKeptFields } from '../groups/attachments/keeper-files.ts';
 import type { GroupUpdate } from '../groups/core/group-update-types.ts';
 import { isKeeperAway } from '../groups/keepers/client/named-keeper-state.ts';
 import { TICK_MS } from '../groups/presence/failure-detector.ts';
-import type { AppEvents } from '../../node/app-events.ts';
+import type { AppEvents } from '../../node/handles/app-events.ts';
 import { StatusStream, storageFlags, type AppStatus, type OnlineStatus } from '../../node/status/status-stream.ts';
 import { AppLogStatus } from './app-log-status.ts';
 import type { InGroupAppHost } from './in-group-app-host.ts';

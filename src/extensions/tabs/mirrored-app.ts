@@ -15,8 +15,8 @@ import { storeNotLoaded, type Session, type SessionPort } from '../replicas/laye
 import type { StateHistory } from '../replicas/layer/state-history.ts';
 import { errorOf } from '../../wrapper/effects/event-effects.ts';
 import { owners } from '../replicas/object/object-owners.ts';
-import type { StateApp } from '../../node/running-app.ts';
-import type { HearsayNode } from '../../node/hearsay-node.ts';
+import type { StateApp } from '../../node/handles/running-app.ts';
+import type { HearsayNode } from '../../node/api/gossip-node.ts';
 import type { AppStatus } from '../../node/status/status-stream.ts';
 import { LifeCycle } from '../../tabs/life-cycle.ts';
 import {

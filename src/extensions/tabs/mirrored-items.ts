@@ -4,7 +4,7 @@ import type { Mark } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { isPlain } from '../../marks/payload-cbor-encoder.ts';
-import type { ItemsApp } from '../../node/running-app.ts';
+import type { ItemsApp } from '../../node/handles/running-app.ts';
 import type { ItemsMirror } from '../../tabs/roving-app.ts';
 
 interface Entry {

@@ -1,6 +1,6 @@
 /** The public interface of `share`. */
 import type { Group } from '../../extensions/groups/group-types.ts';
-import type { NodeOptions } from '../../node/options.ts';
+import type { NodeOptions } from '../../node/options/check-options.ts';
 import type { TabApp, TabNode } from '../../tabs/tab-types.ts';
 import type { StateHistory } from '../../extensions/replicas/layer/state-history.ts';
 import type { StateRules } from '../../extensions/replicas/state/shared-store.ts';

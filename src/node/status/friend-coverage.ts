@@ -3,7 +3,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { MAX_FRIEND_DEVICES } from '../../base/limits.ts';
 import type { PalsEvent } from '../../pals/core/types.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
-import type { CorePort, GroupsPart } from '../extensions-part.ts';
+import type { CorePort, GroupsPart } from '../root/extensions-part.ts';
 import type { GossipStatus } from './status-stream.ts';
 
 type FriendCoveragePort = Pick<CorePort, 'events' | 'host'>;

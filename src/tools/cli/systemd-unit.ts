@@ -1,7 +1,7 @@
 /** The unit that `hearsay service` prints. It is loaded on demand. */
 import { realpath } from 'node:fs/promises';
 import { expect } from '../../base/errors.ts';
-import { expectPersonName } from '../../node/options.ts';
+import { expectPersonName } from '../../node/options/check-options.ts';
 import { isPort, listenOptions, MAX_PORT } from './listen-options.ts';
 import type { RelayOptions } from './relay/options.ts';
 import { line, note, type Terminal } from './terminal-output.ts';

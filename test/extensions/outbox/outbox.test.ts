@@ -1,7 +1,7 @@
 /** Whole nodes with `outbox: true`, of which no two are online together unless a test says so. */
 import { describe, expect, test } from '@jest/globals';
 import { defineMarks, withGossip, type GossipStatus, type HearsayNode } from '../../../src/index.ts';
-import { checkOptions } from '../../../src/node/options.ts';
+import { checkOptions } from '../../../src/node/options/check-options.ts';
 import { HOLD_MS } from '../../../src/extensions/outbox/core/read-position.ts';
 import { MAX_GREETING_BYTES } from '../../../src/extensions/outbox/writing/greeting.ts';
 import { runList } from '../../node/status/lists.ts';

@@ -1,7 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { Host } from '../../../src/runtime/host/host.ts';
 import { topicOf } from '../../../src/runtime/host/broadcast-registry.ts';
-import { checkOptions } from '../../../src/node/options.ts';
+import { checkOptions } from '../../../src/node/options/check-options.ts';
 import { NodeEvents } from '../../../src/network/peers/node-events.ts';
 import { NetworkLayer } from '../../../src/network/peers/network-layer.ts';
 import { seededRandom } from '../../../src/base/random.ts';

@@ -215,12 +215,12 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'last-delivery-unreported': {
     fault: 'A close ends `events$` while the report of a line that `incoming` has cut off waits for its write.',
     rows: ['incoming=delays'],
-    changes: [['node/running-app.ts', '(this.#readers ?? this.#flushing)', 'this.#readers']],
+    changes: [['node/handles/running-app.ts', '(this.#readers ?? this.#flushing)', 'this.#readers']],
   },
   'failed-block-stays': {
     fault: 'An app goes on barring a stranger whose block could not be written.',
     rows: ['open', 'failWrite'],
-    changes: [['node/node-core.ts', 'this.#host.after(PALS, () => this.#host.trustChanged())', NOTHING]],
+    changes: [['node/root/node-core.ts', 'this.#host.after(PALS, () => this.#host.trustChanged())', NOTHING]],
   },
   'had-line-quarantined': {
     fault: 'A proxy sets aside a line that it has handled, if an update has dropped the mark, and gets it again later.',
@@ -296,7 +296,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'bad-rumor-hides-reason': {
     fault: "A line that is too large is not reported after a friend's messages for which `accept` has thrown.",
     rows: ['maxPayloadBytes', 'accept=throws'],
-    changes: [['node/running-app.ts', "name === 'bad-rumor'", 'false']],
+    changes: [['node/handles/running-app.ts', "name === 'bad-rumor'", 'false']],
   },
   'evicted-in-delivery-is-passed': {
     fault: 'A proxy is passed a line that has left its log during the delivery, and takes it for new.',

@@ -68,7 +68,11 @@ export const EDGE_MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'A friend who has yet to answer has no backlog, so a line after `meet` is lost.',
     rows: ['saysAtOnce', 'addsById', 'invite', 'noOutbox'],
     changes: [
-      ['node/friend-standings.ts', "!inviters.includes(peer) && this.#hasLeft(peer) ? 'left' : 'owed'", "'excluded'"],
+      [
+        'node/root/friend-standings.ts',
+        "!inviters.includes(peer) && this.#hasLeft(peer) ? 'left' : 'owed'",
+        "'excluded'",
+      ],
     ],
   },
   'new-phone-inherits-nothing': {

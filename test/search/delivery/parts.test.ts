@@ -18,7 +18,7 @@ const MANUAL = [...readdirSync(DOCS, { recursive: true, encoding: 'utf8' }), '..
   .filter((page) => page.endsWith('.md') && !page.endsWith('simulator.md'))
   .map((page) => readFileSync(new URL(page, DOCS), 'utf8').replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1'));
 /** The members of the status and of items are described in their docstrings. */
-const API_REFERENCE = ['src/node/running-app.ts', 'src/node/status/status-stream.ts'].map((file) =>
+const API_REFERENCE = ['src/node/handles/running-app.ts', 'src/node/status/status-stream.ts'].map((file) =>
   readFileSync(new URL(`../${file}`, DOCS), 'utf8').replaceAll(/\n +\* /g, ' '),
 );
 

@@ -78,7 +78,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'close-gives-up-early': {
     fault: 'A close gives up a queue that still shrinks.',
     rows: ['quit'],
-    changes: [['node/node-core.ts', 'this.#options.limits.closeOvertimeMs', '0']],
+    changes: [['node/root/node-core.ts', 'this.#options.limits.closeOvertimeMs', '0']],
   },
   'stop-leaves-rumors': {
     fault: 'A stop during a write saves the last events without their messages.',
@@ -212,7 +212,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['quit', 'outgoing'],
     changes: [
       [RUNNER, 'this.#queue.requests', '{ ...this.#queue.requests, taken: -this.#queue.requests.queued }'],
-      ['node/shutdown-drain.ts', 'taken === before', 'taken <= before'],
+      ['node/root/shutdown-drain.ts', 'taken === before', 'taken <= before'],
     ],
   },
   'last-write-fails-silently': {

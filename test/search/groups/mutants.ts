@@ -370,7 +370,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'wait-forgotten': {
     fault: 'A restart ends the wait for an inviter',
-    changes: [change('node/node-core.ts', 'await this.waitingInvites.resume();')],
+    changes: [change('node/root/node-core.ts', 'await this.waitingInvites.resume();')],
     checker: 'waits-end',
     seed: 800100002,
   },

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { freePort } from '../../../bench/lib/free-port.js';
 import { Command } from 'commander';
 import { merge } from 'rxjs';
-import { checkOptions } from '../../../src/node/options.ts';
+import { checkOptions } from '../../../src/node/options/check-options.ts';
 import { relayOptions } from '../../../src/tools/cli/commands/relay.ts';
 import { relayConfig, type RelayOptions } from '../../../src/tools/cli/relay/options.ts';
 import { next } from '../../support/nodes.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { asapScheduler, buffer, mergeAll, NEVER, observeOn, pipe } from 'rxjs';
 import { handlers } from '../../../src/index.ts';
-import { MAX_START_EVENTS } from '../../../src/node/app-events.ts';
+import { MAX_START_EVENTS } from '../../../src/node/handles/app-events.ts';
 import { befriend } from '../../support/nodes.ts';
 import { room, row, share } from './rooms.ts';
 

@@ -1,5 +1,5 @@
 /** The logger of `--verbose`: one line per event on standard error. */
-import type { LogFields, Logger } from '../../../node/logger.ts';
+import type { LogFields, Logger } from '../../../node/root/logger.ts';
 import { note, type Style, type Terminal } from '../terminal-output.ts';
 
 const STYLES: Readonly<Record<keyof Logger, Style>> = { debug: 'dim', info: 'dim', warn: 'yellow', error: 'red' };

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Observable } from 'rxjs';
 import type { AgentEvent } from '../../../base/agent.ts';
-import { liveOf } from '../../../node/received-readers.ts';
+import { liveOf } from '../../../node/handles/received-readers.ts';
 
 /** The source of a person's messages: an app under `withGossip`, or a group. @beta */
 export type MessageSource =

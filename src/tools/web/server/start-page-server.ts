@@ -2,9 +2,9 @@
 import { isObservable } from 'rxjs';
 import { expectOptions } from '../../../base/argument-checks.ts';
 import { expect, type HearsayError } from '../../../base/errors.ts';
-import type { App } from '../../../node/running-app.ts';
+import type { App } from '../../../node/handles/running-app.ts';
 import { PAGE, type PageAddress } from '../../../extensions/control/controlled-node.ts';
-import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import type { HearsayNode } from '../../../node/api/gossip-node.ts';
 import { gossiper } from '../../../node/topics/gossiper.ts';
 import { SavedGossipMessages } from '../saved-gossip-messages.ts';
 import { pageFiles } from './static-files.ts';

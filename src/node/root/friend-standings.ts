@@ -1,12 +1,12 @@
 /** Answers the host's questions on the user's friends: whom a message is owed, and who may be reached. */
-import type { Readership, Unreachable } from '../base/address-book.ts';
-import type { Trust } from '../base/agent.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import type { PalRecord } from '../pals/core/types.ts';
-import type { FriendsLookup, Standing } from '../runtime/host/host-port.ts';
-import type { GossipConfig } from '../wrapper/config.ts';
-import { HearTellPeerPolicy } from '../wrapper/core/hear-tell-peer-policy.ts';
+import type { Readership, Unreachable } from '../../base/address-book.ts';
+import type { Trust } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import type { PalRecord } from '../../pals/core/types.ts';
+import type { FriendsLookup, Standing } from '../../runtime/host/host-port.ts';
+import type { GossipConfig } from '../../wrapper/config.ts';
+import { HearTellPeerPolicy } from '../../wrapper/core/hear-tell-peer-policy.ts';
 
 export interface FriendStandingsPort {
   readonly our: PeerId;

@@ -1,16 +1,16 @@
 /** `node.run`: starts a user's app in any of its forms, among friends or in a group. */
 import { nextTurn } from '#platform';
-import type { Agent } from '../base/agent.ts';
-import { traitsOf } from '../base/traits.ts';
-import type { Host } from '../runtime/host/host.ts';
-import type { LayeredWrappedObject } from '../extensions/replicas/layer/layered-object.ts';
-import { AppEvents } from './app-events.ts';
-import type { App, GossipApp, RunningApp } from './running-app.ts';
+import type { Agent } from '../../base/agent.ts';
+import { traitsOf } from '../../base/traits.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { LayeredWrappedObject } from '../../extensions/replicas/layer/layered-object.ts';
+import { AppEvents } from '../handles/app-events.ts';
+import type { App, GossipApp, RunningApp } from '../handles/running-app.ts';
 import type { GroupsPart } from './extensions-part.ts';
-import type { InGroupPort } from '../extensions/in-group/run-in-group.ts';
-import { LayeredApp, type LayeredPort } from '../full/layered-app.ts';
-import { checkRun, type RunOptions } from './run-agent-options.ts';
-import { FriendsStatus } from './status/friends-status.ts';
+import type { InGroupPort } from '../../extensions/in-group/run-in-group.ts';
+import { LayeredApp, type LayeredPort } from '../../full/layered-app.ts';
+import { checkRun, type RunOptions } from '../options/run-agent-options.ts';
+import { FriendsStatus } from '../status/friends-status.ts';
 
 type StatusPort = ConstructorParameters<typeof FriendsStatus>[3];
 

@@ -1,24 +1,24 @@
 /** The options of `createNode`. They are checked once, and every error names its option. */
 import { Buffer, hasDurableStorage } from '#platform';
-import { expectMethods, expectOptions } from '../base/argument-checks.ts';
-import type { Carry } from '../network/relay/relay-server.ts';
-import { primitives } from '../base/crypto/index.ts';
-import { systemClock, type Clock } from '../base/clock.ts';
-import { expect, HearsayError } from '../base/errors.ts';
-import { peerId, type PeerId } from '../base/ids.ts';
-import { limits, nodeLimits, type Limits, type NodeLimits } from '../base/limits.ts';
-import { isPersonName } from '../marks/name-validation.ts';
-import { readsSynchronously } from '../store/cold-values.ts';
-import { formatAddress, isDialable, parseAddress, readAddress, type Address } from '../transport/address/address.ts';
-import { readAddressToDial, schemesOf } from '../transport/address/address-to-dial.ts';
-import { seedOf, type Identity } from '../transport/identity.ts';
-import type { Candidate } from '../transport/rtc/ice-dtls-parameters.ts';
-import { parseStunUri } from '../transport/rtc/stun-uri.ts';
-import type { Transport } from '../transport/transport.ts';
-import type { Backup } from '../extensions/devices/backup/backup.ts';
-import type { OpenKeeperOptions } from '../extensions/keepers/server/open/options.ts';
+import { expectMethods, expectOptions } from '../../base/argument-checks.ts';
+import type { Carry } from '../../network/relay/relay-server.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
+import { peerId, type PeerId } from '../../base/ids.ts';
+import { limits, nodeLimits, type Limits, type NodeLimits } from '../../base/limits.ts';
+import { isPersonName } from '../../marks/name-validation.ts';
+import { readsSynchronously } from '../../store/cold-values.ts';
+import { formatAddress, isDialable, parseAddress, readAddress, type Address } from '../../transport/address/address.ts';
+import { readAddressToDial, schemesOf } from '../../transport/address/address-to-dial.ts';
+import { seedOf, type Identity } from '../../transport/identity.ts';
+import type { Candidate } from '../../transport/rtc/ice-dtls-parameters.ts';
+import { parseStunUri } from '../../transport/rtc/stun-uri.ts';
+import type { Transport } from '../../transport/transport.ts';
+import type { Backup } from '../../extensions/devices/backup/backup.ts';
+import type { OpenKeeperOptions } from '../../extensions/keepers/server/open/options.ts';
 import { expectNodeOptions } from './expect-node-options.ts';
-import type { Logger } from './logger.ts';
+import type { Logger } from '../root/logger.ts';
 
 /**
  * An `abstract-level` database. The type names only a few identifying members, so that your compiler needs none of that

@@ -3,14 +3,14 @@
  * `limits.closeTimeoutMs` at most. Unless the user has set that, a wait for the apps goes on while their queues shrink.
  */
 import { filter, firstValueFrom } from 'rxjs';
-import type { Clock } from '../base/clock.ts';
-import { HAND_OVER, STEMS_PEEK, STEMS_WIRE, type StemsView } from '../base/stems.ts';
-import type { Host } from '../runtime/host/host.ts';
-import type { Subscriber } from '../runtime/host/subscriptions/incoming-subscriptions.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import { HOLDING_PEEK } from '../wrapper/saved/peek-paths.ts';
-import type { RunningApp } from './running-app.ts';
+import type { Clock } from '../../base/clock.ts';
+import { HAND_OVER, STEMS_PEEK, STEMS_WIRE, type StemsView } from '../../base/stems.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { Subscriber } from '../../runtime/host/subscriptions/incoming-subscriptions.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import { HOLDING_PEEK } from '../../wrapper/saved/peek-paths.ts';
+import type { RunningApp } from '../handles/running-app.ts';
 
 /** How many rumors each connected peer has not acknowledged. */
 type Unacknowledged = ReadonlyMap<PeerId, number>;

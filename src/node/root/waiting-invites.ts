@@ -1,15 +1,15 @@
 /** The option `wait` of `pals.redeem` and `node.accept`: saves a link, and retries it until its inviter is online. */
 import { nextTurn } from '#platform';
-import type { Clock } from '../base/clock.ts';
-import { HearsayError } from '../base/errors.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { WaitingJoin } from '../extensions/groups/group-manager.ts';
-import { dataIn, encodePayload } from '../marks/payload-cbor-codec.ts';
-import type { NodeEvents } from '../network/peers/node-events.ts';
-import type { MailboxRedemption, RedemptionEnd } from '../extensions/outbox/outbox-port.ts';
-import { isDeviceLink, parseInvite, type Invite } from '../pals/invite-link.ts';
-import { tokenHash } from '../pals/invite-table.ts';
-import type { Store } from '../store/store.ts';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { WaitingJoin } from '../../extensions/groups/group-manager.ts';
+import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import type { NodeEvents } from '../../network/peers/node-events.ts';
+import type { MailboxRedemption, RedemptionEnd } from '../../extensions/outbox/outbox-port.ts';
+import { isDeviceLink, parseInvite, type Invite } from '../../pals/invite-link.ts';
+import { tokenHash } from '../../pals/invite-table.ts';
+import type { Store } from '../../store/store.ts';
 
 const KEY = 'waiting-invites';
 const REDEEMED_KEY = 'redeemed-invites';

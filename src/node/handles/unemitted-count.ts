@@ -5,11 +5,11 @@
  */
 import type { Subscriber } from 'rxjs';
 import { Buffer, hasDurableStorage } from '#platform';
-import type { Agent, Effect, Report } from '../base/agent.ts';
-import { laggedEvent } from '../base/loss-events.ts';
-import { traitsOf } from '../base/traits.ts';
-import type { Store } from '../store/store.ts';
-import { needsListener } from '../wrapper/inbox/inbox.ts';
+import type { Agent, Effect, Report } from '../../base/agent.ts';
+import { laggedEvent } from '../../base/loss-events.ts';
+import { traitsOf } from '../../base/traits.ts';
+import type { Store } from '../../store/store.ts';
+import { needsListener } from '../../wrapper/inbox/inbox.ts';
 
 interface CountedApp {
   readonly name: string;

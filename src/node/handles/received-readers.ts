@@ -4,13 +4,13 @@
  */
 import { Subject, type Observable, type Subscriber } from 'rxjs';
 import { Buffer } from '#platform';
-import type { Effect, Report, Rumor } from '../base/agent.ts';
-import type { RumorId } from '../base/ids.ts';
-import { laggedEvent } from '../base/loss-events.ts';
-import type { InboxHost } from '../base/wrapper-host.ts';
-import type { EndedItem } from '../marks/item-types.ts';
-import type { Store } from '../store/store.ts';
-import { Inbox, type InboxContext } from '../wrapper/inbox/inbox.ts';
+import type { Effect, Report, Rumor } from '../../base/agent.ts';
+import type { RumorId } from '../../base/ids.ts';
+import { laggedEvent } from '../../base/loss-events.ts';
+import type { InboxHost } from '../../base/wrapper-host.ts';
+import type { EndedItem } from '../../marks/item-types.ts';
+import type { Store } from '../../store/store.ts';
+import { Inbox, type InboxContext } from '../../wrapper/inbox/inbox.ts';
 
 const liveStreams = new WeakMap<object, unknown>();
 

@@ -1,6 +1,6 @@
 /** Resolves the option `dir` at the call of `createNode`, so that a later `chdir` does not move it. */
 import { absoluteDir } from '#platform';
-import type { NodeOptions } from './options.ts';
+import type { NodeOptions } from './check-options.ts';
 
 export function withAbsoluteDir(given: NodeOptions): NodeOptions {
   const dir: unknown = (given as NodeOptions | undefined)?.dir;

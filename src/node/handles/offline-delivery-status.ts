@@ -2,7 +2,7 @@
  * Adds to `node.reach` whether friends get the user's messages while this node is offline. Keepers store the messages
  * of groups, but not the rumors of apps that gossip outside a group.
  */
-import type { Reach } from '../network/peers/addresses/own-node-reachability.ts';
+import type { Reach } from '../../network/peers/addresses/own-node-reachability.ts';
 
 /**
  * The value of `node.reach`: who can connect to this node, and whether the messages that the user has sent still get to

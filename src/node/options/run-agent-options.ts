@@ -1,8 +1,8 @@
 /** The arguments of `node.run`, and their checks. */
-import { expectOptions } from '../base/argument-checks.ts';
-import { expect } from '../base/errors.ts';
-import type { Group } from '../extensions/groups/group-types.ts';
-import type { StatusSource } from './status/status-stream.ts';
+import { expectOptions } from '../../base/argument-checks.ts';
+import { expect } from '../../base/errors.ts';
+import type { Group } from '../../extensions/groups/group-types.ts';
+import type { StatusSource } from '../status/status-stream.ts';
 
 /** The options of `node.run`. Any other is refused. @beta */
 export interface RunOptions {

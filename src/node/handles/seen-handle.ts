@@ -1,9 +1,9 @@
 /** Reads and restores the seen-set of one agent as a stream, to move it to another machine. */
 import { concat, concatMap, defer, filter, from, map, of, type Observable } from 'rxjs';
-import { expectMethods } from '../base/argument-checks.ts';
-import { expect } from '../base/errors.ts';
-import { lazily } from '../base/util/lazy-import.ts';
-import type { SeenEntry, Store } from '../store/store.ts';
+import { expectMethods } from '../../base/argument-checks.ts';
+import { expect } from '../../base/errors.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
+import type { SeenEntry, Store } from '../../store/store.ts';
 
 /** The seen-set of one agent. Get it with `node.seen(name)`. @category Basics */
 export interface SeenHandle {
@@ -18,7 +18,7 @@ export interface SeenHandle {
   restore(entries$: Observable<SeenEntry>): Promise<number>;
 }
 
-const loadTransfer = /* @__PURE__ */ lazily(() => import('../store/seen/seen-export-import.ts'));
+const loadTransfer = /* @__PURE__ */ lazily(() => import('../../store/seen/seen-export-import.ts'));
 
 /** The number of entries in one commit, the same as for a transfer from a file. */
 const BATCH_SIZE = 1000;

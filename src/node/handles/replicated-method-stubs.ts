@@ -1,6 +1,6 @@
 /** `app.call`: one function for each shared method of an object under `withGossip`. */
-import type { Report, WrappedObject } from '../base/agent.ts';
-import { HearsayError } from '../base/errors.ts';
+import type { Report, WrappedObject } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
 
 type Call = (data?: unknown, ...surplus: readonly unknown[]) => Promise<unknown>;
 

@@ -1,10 +1,10 @@
 /** Connects the invites of a node to its pals agent and its links. */
-import type { Clock } from '../base/clock.ts';
-import type { NodeLimits } from '../base/limits.ts';
-import { Invites } from '../pals/invites.ts';
-import type { PalsCommandPort } from '../pals/command-pals.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import type { Identity } from '../transport/identity.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { Invites } from '../../pals/invites.ts';
+import type { PalsCommandPort } from '../../pals/command-pals.ts';
+import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import type { Identity } from '../../transport/identity.ts';
 
 /**
  * Creates the part of a node that issues and redeems invites to become pals.

@@ -1,11 +1,11 @@
 /** Connects the search in the local network to a node's links and pals. */
 import { makeNearby } from '#nearby';
-import type { Clock } from '../base/clock.ts';
-import type { Nearby } from '../network/nearby/nearby-types.ts';
-import type { NodeEvents } from '../network/peers/node-events.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import { parseAddress, privateNetworkOf } from '../transport/address/address.ts';
-import type { CheckedOptions } from './options.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Nearby } from '../../network/nearby/nearby-types.ts';
+import type { NodeEvents } from '../../network/peers/node-events.ts';
+import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import { parseAddress, privateNetworkOf } from '../../transport/address/address.ts';
+import type { CheckedOptions } from '../options/check-options.ts';
 
 type Port = Parameters<typeof makeNearby>[0];
 

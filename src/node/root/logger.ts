@@ -4,13 +4,13 @@
  * from which data can be guessed.
  */
 import type { Observable } from 'rxjs';
-import { isQuietStranded } from '../base/stranded-event.ts';
-import { TokenBucket } from '../base/util/token-bucket.ts';
-import type { Rumor } from '../base/agent.ts';
-import type { Clock } from '../base/clock.ts';
-import { HearsayError } from '../base/errors.ts';
-import type { NodeEvent } from '../network/peers/node-events.ts';
-import type { RunningApp } from './running-app.ts';
+import { isQuietStranded } from '../../base/stranded-event.ts';
+import { TokenBucket } from '../../base/util/token-bucket.ts';
+import type { Rumor } from '../../base/agent.ts';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { NodeEvent } from '../../network/peers/node-events.ts';
+import type { RunningApp } from '../handles/running-app.ts';
 
 /** The structured part of a line in the log. @category Basics */
 export type LogFields = Readonly<Record<string, string | number | boolean>>;

@@ -1,8 +1,8 @@
 /** Gathers `node.metrics()` from the layers of a node. */
-import type { NodeMetrics } from '../base/metrics-types.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import type { NodeEvent, NodeEvents } from '../network/peers/node-events.ts';
-import type { RunningApp } from './running-app.ts';
+import type { NodeMetrics } from '../../base/metrics-types.ts';
+import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import type { NodeEvent, NodeEvents } from '../../network/peers/node-events.ts';
+import type { RunningApp } from '../handles/running-app.ts';
 
 export function metricsOf(
   networkLayer: NetworkLayer,

@@ -1,6 +1,6 @@
 /** `app.events$`. Every layer of an app emits here, so the logger and late subscribers get the same events from all. */
 import { defer, merge, ReplaySubject, Subject, type Observable } from 'rxjs';
-import type { AgentEvent } from '../base/agent.ts';
+import type { AgentEvent } from '../../base/agent.ts';
 
 /** The most start events that `events$` replays to each subscriber (our choice). */
 export const MAX_START_EVENTS = 100;

@@ -1,6 +1,6 @@
 /** The names of a node's options. They have their own file, so that `tabNode` checks them before a node loads. */
-import { expectOptions } from '../base/argument-checks.ts';
-import { refuseRemovedOptions } from '../base/removed-options.ts';
+import { expectOptions } from '../../base/argument-checks.ts';
+import { refuseRemovedOptions } from '../../base/removed-options.ts';
 
 const KNOWN = [
   'dir',

@@ -1,17 +1,17 @@
 /** Starts a node of any class, from its options. */
 import { nextTurn } from '#platform';
-import { systemClock, type Clock } from '../base/clock.ts';
-import { ConfirmedClock } from '../base/confirmed-clock.ts';
-import type { NodeLimits } from '../base/limits.ts';
-import { lazily } from '../base/util/lazy-import.ts';
-import { NodeEvents } from '../network/peers/node-events.ts';
-import { enterNetwork } from '../store/network-record.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
+import { ConfirmedClock } from '../../base/confirmed-clock.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
+import { NodeEvents } from '../../network/peers/node-events.ts';
+import { enterNetwork } from '../../store/network-record.ts';
 import type { GroupsPart, NodeSetup } from './extensions-part.ts';
 import type { InjectedDependencies } from './injected-dependencies.ts';
 import type { Logger } from './logger.ts';
 import type { NodeCore } from './node-core.ts';
 import { openStorage, type Prepare } from './open-storage.ts';
-import { checkOptions, type NodeOptions } from './options.ts';
+import { checkOptions, type NodeOptions } from '../options/check-options.ts';
 
 const loadLogging = /* @__PURE__ */ lazily(() => import('./logger.ts'));
 

@@ -1,13 +1,13 @@
 /** Opens a node's database and identity. */
-import type { Clock } from '../base/clock.ts';
-import { HearsayError } from '../base/errors.ts';
-import type { NodeLimits } from '../base/limits.ts';
-import { readName } from '../pals/user-name.ts';
-import type { AnyLevel } from '../store/database/abstract-level-operations.ts';
-import { damageReported, openNodeStore } from '../store/open-node-store.ts';
-import type { Store } from '../store/store.ts';
-import { openIdentity, type Identity } from '../transport/identity.ts';
-import type { NodeOptions } from './options.ts';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { readName } from '../../pals/user-name.ts';
+import type { AnyLevel } from '../../store/database/abstract-level-operations.ts';
+import { damageReported, openNodeStore } from '../../store/open-node-store.ts';
+import type { Store } from '../../store/store.ts';
+import { openIdentity, type Identity } from '../../transport/identity.ts';
+import type { NodeOptions } from '../options/check-options.ts';
 
 export interface Storage {
   readonly store: Store;

@@ -1,23 +1,23 @@
 /** The seam between a node's core and its groups, keepers and linked devices, which `hearsay/gossip` leaves out. */
 import type { Observable } from 'rxjs';
-import type { Agent, Trust } from '../base/agent.ts';
-import type { BackupsPort } from '../base/backup-records.ts';
-import type { Clock } from '../base/clock.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { NodeEvents } from '../network/peers/node-events.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import type { StandingPoke } from '../extensions/outbox/outbox-port.ts';
-import type { PalsEvent } from '../pals/core/types.ts';
-import type { Invites } from '../pals/invites.ts';
-import type { PalsAgentOptions } from '../pals/pals-agent.ts';
-import type { BlockChange, PalsApi, PeopleLookup } from '../pals/pals-api.ts';
-import type { Host } from '../runtime/host/host.ts';
-import type { AppEvents } from './app-events.ts';
-import type { App, RunningApp } from './running-app.ts';
-import type { InGroupPort } from '../extensions/in-group/run-in-group.ts';
+import type { Agent, Trust } from '../../base/agent.ts';
+import type { BackupsPort } from '../../base/backup-records.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { NodeEvents } from '../../network/peers/node-events.ts';
+import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import type { StandingPoke } from '../../extensions/outbox/outbox-port.ts';
+import type { PalsEvent } from '../../pals/core/types.ts';
+import type { Invites } from '../../pals/invites.ts';
+import type { PalsAgentOptions } from '../../pals/pals-agent.ts';
+import type { BlockChange, PalsApi, PeopleLookup } from '../../pals/pals-api.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { AppEvents } from '../handles/app-events.ts';
+import type { App, RunningApp } from '../handles/running-app.ts';
+import type { InGroupPort } from '../../extensions/in-group/run-in-group.ts';
 import type { InjectedDependencies } from './injected-dependencies.ts';
 import type { Storage } from './open-storage.ts';
-import type { CheckedOptions, NodeOptions } from './options.ts';
+import type { CheckedOptions, NodeOptions } from '../options/check-options.ts';
 import type { WaitingInvite } from './waiting-invites.ts';
 
 /** All that exists before a node does. */

@@ -1,14 +1,14 @@
 /** The node of `hearsay/gossip`: the core alone. It has no groups, is no keeper, and takes each device for a person. */
-import { refuse, type Agent } from '../base/agent.ts';
-import { HearsayError } from '../base/errors.ts';
-import { facadeOf } from '../base/util/public-api-facade.ts';
-import type { Answer } from '../extensions/control/controlled-node.ts';
+import { refuse, type Agent } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { facadeOf } from '../../base/util/public-api-facade.ts';
+import type { Answer } from '../../extensions/control/controlled-node.ts';
 import type { CorePort, GroupsPart, NodeSetup } from './extensions-part.ts';
-import { GOSSIP_NODE, type GossipNode } from './hearsay-node.ts';
+import { GOSSIP_NODE, type GossipNode } from '../api/gossip-node.ts';
 import { NodeCore } from './node-core.ts';
 import { startCore } from './start-core.ts';
 import type { Prepare } from './open-storage.ts';
-import type { GossipNodeOptions, GroupsOption, NodeOptions } from './options.ts';
+import type { GossipNodeOptions, GroupsOption, NodeOptions } from '../options/check-options.ts';
 import { savedInvites } from './waiting-invites.ts';
 
 const ADVICE = "Import `createNode` from 'hearsay', not from 'hearsay/gossip'.";

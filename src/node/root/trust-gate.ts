@@ -1,9 +1,9 @@
 /** Reports that a node's trust is lost or outdated, and keeps it offline from a loss until the user has confirmed. */
 import { nextTurn } from '#platform';
-import { HearsayError } from '../base/errors.ts';
-import type { PeerId } from '../base/ids.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { NodeSetup } from './extensions-part.ts';
-import type { Problems } from './problems/problems.ts';
+import type { Problems } from '../problems/problems.ts';
 
 export class TrustGate {
   readonly #events: NodeSetup['events'];

@@ -1,19 +1,19 @@
 /** The public interface of a node, as `createNode` returns it. */
 import type { Observable } from 'rxjs';
-import type { Agent } from '../base/agent.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { Group } from '../extensions/groups/group-types.ts';
-import type { AcceptOptions, OpenOptions } from '../extensions/groups/group-manager.ts';
-import type { Me } from '../extensions/devices/me-types.ts';
-import type { Link, NodeMetrics } from '../base/metrics-types.ts';
-import type { NearbyPerson } from '../network/nearby/nearby-types.ts';
-import type { PalsHandle } from '../pals/pals-handle.ts';
-import type { NodeEvent } from '../network/peers/node-events.ts';
-import type { JoinOptions, Topic } from './topics/topic-types.ts';
-import type { AppOf } from './running-app.ts';
-import type { NodeReach } from './offline-delivery-status.ts';
-import type { InGroup, RunOptions } from './run-agent-options.ts';
-import type { SeenHandle } from './seen-handle.ts';
+import type { Agent } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Group } from '../../extensions/groups/group-types.ts';
+import type { AcceptOptions, OpenOptions } from '../../extensions/groups/group-manager.ts';
+import type { Me } from '../../extensions/devices/me-types.ts';
+import type { Link, NodeMetrics } from '../../base/metrics-types.ts';
+import type { NearbyPerson } from '../../network/nearby/nearby-types.ts';
+import type { PalsHandle } from '../../pals/pals-handle.ts';
+import type { NodeEvent } from '../../network/peers/node-events.ts';
+import type { JoinOptions, Topic } from '../topics/topic-types.ts';
+import type { AppOf } from '../handles/running-app.ts';
+import type { NodeReach } from '../handles/offline-delivery-status.ts';
+import type { InGroup, RunOptions } from '../options/run-agent-options.ts';
+import type { SeenHandle } from '../handles/seen-handle.ts';
 
 /** One node. Make it with {@link createNode}; `await using` closes it. @category Basics */
 export interface HearsayNode extends AsyncDisposable {

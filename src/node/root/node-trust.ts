@@ -1,10 +1,10 @@
 /** Answers the apps' questions about trust, from the pals agent and from what the extensions know of devices. */
-import type { Trust } from '../base/agent.ts';
-import type { PeerId } from '../base/ids.ts';
-import { PALS } from '../pals/messages.ts';
-import type { PeopleLookup } from '../pals/pals-api.ts';
-import { trustOf } from '../pals/trust-of.ts';
-import type { Host } from '../runtime/host/host.ts';
+import type { Trust } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { PALS } from '../../pals/messages.ts';
+import type { PeopleLookup } from '../../pals/pals-api.ts';
+import { trustOf } from '../../pals/trust-of.ts';
+import type { Host } from '../../runtime/host/host.ts';
 import type { GroupsPart } from './extensions-part.ts';
 
 /** The host and the part are made later, since they need the trust. */

@@ -1,5 +1,5 @@
 /** The display name of a friend in warnings, and in the command's logs and status. */
-import type { Friend, PalsHandle } from '../pals/pals-handle.ts';
+import type { Friend, PalsHandle } from '../../pals/pals-handle.ts';
 
 /** The web page stores the name that the user gives a friend as a label on that pal, with this prefix. */
 const NAME_LABEL = /^name: /;

@@ -10,48 +10,48 @@ import type {
   Report,
   Rumor,
   WrappedObject,
-} from '../base/agent.ts';
-import { expectText } from '../base/argument-checks.ts';
-import { HearsayError } from '../base/errors.ts';
-import { notRunning } from '../runtime/host/agent/errors.ts';
-import type { Explanation, Trace, WhyNot } from '../base/delivery-trace-types.ts';
-import { facadeOf } from '../base/util/public-api-facade.ts';
-import type { Host } from '../runtime/host/host.ts';
-import { isRumorId, type RumorId } from '../base/ids.ts';
-import type { DeclaredAgent, DeclaredApp } from '../marks/define-agent.ts';
-import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, UnknownData } from '../marks/define-marks.ts';
-import { expectItems, GOSSIP_ITEMS_MARK, itemEffect, type ItemCommand } from '../marks/item-commands.ts';
-import type { EndedItem, ItemKey, ItemOf, KeyedMarkOf, ReplyMarkOf, ReplyOf } from '../marks/item-types.ts';
+} from '../../base/agent.ts';
+import { expectText } from '../../base/argument-checks.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { notRunning } from '../../runtime/host/agent/errors.ts';
+import type { Explanation, Trace, WhyNot } from '../../base/delivery-trace-types.ts';
+import { facadeOf } from '../../base/util/public-api-facade.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import { isRumorId, type RumorId } from '../../base/ids.ts';
+import type { DeclaredAgent, DeclaredApp } from '../../marks/define-agent.ts';
+import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, UnknownData } from '../../marks/define-marks.ts';
+import { expectItems, GOSSIP_ITEMS_MARK, itemEffect, type ItemCommand } from '../../marks/item-commands.ts';
+import type { EndedItem, ItemKey, ItemOf, KeyedMarkOf, ReplyMarkOf, ReplyOf } from '../../marks/item-types.ts';
 import {
   CLOSING_WIRE,
   GOSSIP_CONFIG_MARK,
   GOSSIP_PUBLISH_MARK,
   NOT_ACCEPTED,
   SOURCE_PATH,
-} from '../marks/reserved-paths.ts';
-import type { AppMetrics } from '../base/metrics-types.ts';
-import { shouldReport, BoundedCounters } from '../base/util/bounded-counters.ts';
-import { missedEvent } from '../base/loss-events.ts';
-import { traitsOf, type Traits } from '../base/traits.ts';
-import type { HeldRoute } from '../wrapper/core/held-rumors.ts';
-import type { GossipConfig } from '../wrapper/config.ts';
-import { CONFIG_PEEK, HELD_PEEKS, ITEMS_PEEKS, REFUSAL_PEEKS, REPLIES_PEEK } from '../wrapper/saved/peek-paths.ts';
-import type { Calls } from '../extensions/replicas/object/options.ts';
-import type { InPlaceCalls, ShownMarks } from '../extensions/replicas/in-place/method-types.ts';
-import type { StateHistory } from '../extensions/replicas/layer/state-history.ts';
-import type { StatePart } from '../extensions/replicas/state/changes.ts';
-import type { GossipEvents, GossipInPlace, GossipObject, GossipStore, SchemasOf } from '../wrapper/with-gossip.ts';
+} from '../../marks/reserved-paths.ts';
+import type { AppMetrics } from '../../base/metrics-types.ts';
+import { shouldReport, BoundedCounters } from '../../base/util/bounded-counters.ts';
+import { missedEvent } from '../../base/loss-events.ts';
+import { traitsOf, type Traits } from '../../base/traits.ts';
+import type { HeldRoute } from '../../wrapper/core/held-rumors.ts';
+import type { GossipConfig } from '../../wrapper/config.ts';
+import { CONFIG_PEEK, HELD_PEEKS, ITEMS_PEEKS, REFUSAL_PEEKS, REPLIES_PEEK } from '../../wrapper/saved/peek-paths.ts';
+import type { Calls } from '../../extensions/replicas/object/options.ts';
+import type { InPlaceCalls, ShownMarks } from '../../extensions/replicas/in-place/method-types.ts';
+import type { StateHistory } from '../../extensions/replicas/layer/state-history.ts';
+import type { StatePart } from '../../extensions/replicas/state/changes.ts';
+import type { GossipEvents, GossipInPlace, GossipObject, GossipStore, SchemasOf } from '../../wrapper/with-gossip.ts';
 import type { AppEvents } from './app-events.ts';
 import { ReceivedReaders, withLive, type NodeParts } from './received-readers.ts';
-import { partsOf } from '../wrapper/intercept/intercepted.ts';
+import { partsOf } from '../../wrapper/intercept/intercepted.ts';
 import { needsUnemittedCount, UnemittedCount } from './unemitted-count.ts';
 import { callsOf } from './replicated-method-stubs.ts';
-import { copyPlain } from '../marks/deep-copy.ts';
-import type { FriendsStatus } from './status/friends-status.ts';
-import type { GossipStatus, StatusSource } from './status/status-stream.ts';
-import type { ExplainAppPort } from './problems/explain-app.ts';
-import { loadSentences } from './problems/problems.ts';
-import { UnreadMarks } from './problems/unread-marks.ts';
+import { copyPlain } from '../../marks/deep-copy.ts';
+import type { FriendsStatus } from '../status/friends-status.ts';
+import type { GossipStatus, StatusSource } from '../status/status-stream.ts';
+import type { ExplainAppPort } from '../problems/explain-app.ts';
+import { loadSentences } from '../problems/problems.ts';
+import { UnreadMarks } from '../problems/unread-marks.ts';
 
 /** A running agent. `close()` stops it and keeps what it saved. `await using` closes it too. @category Agents */
 export interface App extends AsyncDisposable {
