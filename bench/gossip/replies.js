@@ -22,9 +22,10 @@ const { values: flags } = parseArgs({
 });
 const below = dice(Number(flags.seed));
 const random = () => (1 + below(2 ** 30)) / 2 ** 30;
-const paths = ['index', 'node/root/node-core', 'base/random', 'base/util/lazy-import', 'base/util/public-api-facade'];
+const paths = ['index', 'node/root/start-core', 'base/random', 'base/util/lazy-import', 'base/util/public-api-facade'];
 paths.push(
   'full/node',
+  'full/check-node-options',
   'extensions/outbox/push/push-registrar',
   'tools/sim/apps/virtual-time',
   'tools/sim/apps/simulated-links',
@@ -91,8 +92,9 @@ async function newWorld(rule) {
       super(setup, rule.notify ? { pushSenderFor: () => service } : {});
     }
   }
-  const [options, ...rest] = argsOf(KEEPER, { listen: RELAY, storeForAnybody: { maxBytes: 2 ** 32 } });
-  const relay = await time.until(code.startCore(Relay, options, async () => {}, ...rest));
+  const [options, fixed, surroundings] = argsOf(KEEPER, { listen: RELAY, storeForAnybody: { maxBytes: 2 ** 32 } });
+  const checked = await code.checkNodeOptions(options, fixed);
+  const relay = await time.until(code.startCore(Relay, options, checked, async () => {}, surroundings));
   const all = await time.until(Promise.all([ANN, BOB, CAT].map(open)));
   for (const end of [all[ANN].node, all[CAT].node])
     await time.until(Promise.all([end.pals.meet(all[BOB].node.id), all[BOB].node.pals.meet(end.id)]));

@@ -17,7 +17,7 @@ import { built } from '../lib/built.js';
 /** @typedef {{ count: number, gapMs: number, perDay: number, edit: (card: Card, at: number) => Partial<Card> }} Work */
 
 const { nodeLimits } = await built('base/limits');
-const { defaultQuotaBytes } = await built('node/options/check-options');
+const { defaultQuotaBytes } = await built('full/check-node-options');
 const STORE_BYTES = 2e9;
 const SMALL_QUOTA_BYTES = 1e6;
 /** A full relay counts as a wall once no rotation has freed it for this long. */

@@ -21,6 +21,8 @@ const SECTIONS = {
   'Shared pages (beta)': ['SharedPage'],
 };
 const NAMES = Object.values(SECTIONS).flat();
+/** The types of the core that a listed type extends, and whose members other types have, too. */
+const HOMES = { CoreApp: 'GossipApp' };
 const INTRO = `# API reference
 
 <!-- Generated from the docstrings in src. Edit those, and run: npm run api -->
@@ -122,9 +124,10 @@ const firstHomes = new Map();
 
 /** The type under which a member stands: the listed type that declares it, or else the first one that has it. */
 function homeOf(member, typeName) {
-  const declaring = NAMES.find((name) => symbols.get(name).declarations.includes(ownerOf(member)));
+  const owner = ownerOf(member);
+  const declaring = HOMES[owner.name?.text] ?? NAMES.find((name) => symbols.get(name).declarations.includes(owner));
   if (declaring !== undefined) return declaring;
-  const key = `${ownerOf(member).name?.text}.${member.name}: ${typeOf(member)}`;
+  const key = `${owner.name?.text}.${member.name}: ${typeOf(member)}`;
   if (!firstHomes.has(key)) firstHomes.set(key, typeName);
   return firstHomes.get(key);
 }

@@ -1,8 +1,9 @@
-/** Wires groups, keepers and `node.me` into a node. */
+/** Wires groups, keepers, `node.me`, the outbox, stores and classes into a node. */
 import { folderId } from '#control';
 import { concat, filter, merge, mergeMap, type Observable } from 'rxjs';
-import type { AgentEvent } from '../base/agent.ts';
+import type { AgentEvent, Trust } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
+import { traitsOf } from '../base/traits.ts';
 import type { Registers } from '../base/trust-settings-crdt.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import { APP_TRUST, DEVICES, ME, YOUR_DEVICES } from '../extensions/devices/device-linking-agent.ts';
@@ -15,6 +16,9 @@ import { newSecret } from '../extensions/groups/keys/keyring.ts';
 import { moveV1Groups } from '../extensions/groups/lifecycle/from-v1/find-v1-groups.ts';
 import { GroupManager, type GroupManagerPort, type WaitingJoin } from '../extensions/groups/group-manager.ts';
 import type { StandingPoke } from '../extensions/outbox/outbox-port.ts';
+import type { Outbox } from '../extensions/outbox/outbox.ts';
+import type { LayeredWrappedObject } from '../extensions/replicas/layer/layered-object.ts';
+import type { AppStart, OpenedOutbox, CorePort, ExtensionsPart } from '../node/root/extensions-part.ts';
 import type { PalsEvent } from '../pals/core/types.ts';
 import type { SavedInvite, Verdict } from '../pals/invite-table.ts';
 import type { Invites } from '../pals/invites.ts';
@@ -22,27 +26,33 @@ import type { BlockChange, PalsApi } from '../pals/pals-api.ts';
 import { topicOf } from '../runtime/host/broadcast-registry.ts';
 import { dataIn } from '../marks/payload-cbor-codec.ts';
 import { eraseAgent } from '../store/agent-state-deletion.ts';
-import type { App } from '../node/handles/running-app.ts';
-import type { CorePort, GroupsPart } from '../node/root/extensions-part.ts';
+import type { App } from '../node/api/app-types.ts';
+import type { GossipApp } from './app-types.ts';
+import type { FullOptions } from './check-node-options.ts';
+import { LayeredApp } from './layered-app.ts';
 import { joinThrough, linkAsGuest } from './link-as-guest.ts';
 import { runKeepers } from './keeper-wiring.ts';
 import type { KeeperHosting, RunningKeeper } from './open-keeper-chunk.ts';
+import { openOutbox } from './outbox-wiring.ts';
 
 const loadInGroup = /* @__PURE__ */ lazily(() => import('../extensions/in-group/run-in-group.ts'));
 
-export class NodeGroups implements GroupsPart {
-  readonly core: CorePort;
+export class NodeExtensions implements ExtensionsPart {
+  readonly core: CorePort<FullOptions>;
   /** Set by `start`, as is `me`. */
   manager: GroupManager | undefined;
   me: MeHandle | undefined;
   forAnybody: RunningKeeper | undefined;
+  outbox: Outbox | undefined;
+  /** Each saves the pending changes of an app with `state` or `inPlace`. */
+  readonly #finishers = new Set<() => Promise<void>>();
   readonly #hosting: KeeperHosting | undefined;
   readonly #keepers: KeeperRegistry;
   readonly #memberStores: MemberHostedStores;
   /** Each frame asks who the user is. The answer lasts until the agent that knows it saves anything, or restarts. */
   #user: { readonly stamp: object; readonly person: PeerId | undefined } | undefined;
 
-  constructor(core: CorePort, hosting?: KeeperHosting) {
+  constructor(core: CorePort<FullOptions>, hosting?: KeeperHosting) {
     const { identity, options, host, networkLayer, events } = core;
     this.core = core;
     this.#hosting = hosting;
@@ -186,11 +196,11 @@ export class NodeGroups implements GroupsPart {
     return this.manager?.nameOf(peer);
   }
 
-  get backups(): GroupsPart['backups'] {
+  get backups(): ExtensionsPart['backups'] {
     return this.me?.laterRecords;
   }
 
-  get gestures(): GroupsPart['gestures'] {
+  get gestures(): ExtensionsPart['gestures'] {
     return this.me?.gestures;
   }
 
@@ -229,8 +239,21 @@ export class NodeGroups implements GroupsPart {
     return this.manager!.verdict(invite, device, siblings);
   }
 
-  async runInGroup(...given: Parameters<GroupsPart['runInGroup']>): Promise<App> {
-    return (await loadInGroup()).runInGroup(...given);
+  async openOutbox(pals: PalsApi, trust: Trust): Promise<OpenedOutbox> {
+    const opened = await openOutbox(this.core, this, pals, trust);
+    this.outbox = opened.outbox;
+    return opened;
+  }
+
+  runApp({ name, agent, options, events, amongFriends, secureRandom, ...ofNode }: AppStart): Promise<App> {
+    const port = { ...ofNode, host: this.core.host };
+    const inGroup = async (group: unknown): Promise<App> =>
+      (await loadInGroup()).runInGroup(port, name, agent, events, group);
+    const start = options !== undefined && 'in' in options ? () => inGroup(options.in) : amongFriends;
+    const layered = (traitsOf(agent).wrapped as LayeredWrappedObject | undefined)?.layered;
+    if (layered === undefined) return start();
+    const layeredPort = { ...port, our: port.identity.id, random: secureRandom, finishers: this.#finishers, events };
+    return new LayeredApp(layered, layeredPort).run(name, start as () => Promise<GossipApp>);
   }
 
   accept(link: string, { options, wasHere }: WaitingJoin): Promise<unknown> {
@@ -260,6 +283,10 @@ export class NodeGroups implements GroupsPart {
 
   friendDropped(devices: readonly PeerId[]): Promise<void> | undefined {
     return this.me?.friendDropped(devices);
+  }
+
+  finishApps(): Promise<unknown> | undefined {
+    return this.#finishers.size === 0 ? undefined : Promise.all([...this.#finishers].map((finish) => finish()));
   }
 
   finish(): Promise<unknown> | undefined {

@@ -4,14 +4,14 @@ import { nextTurn } from '#platform';
 import type { AgentEvent } from '../base/agent.ts';
 import { appClosed } from '../base/errors.ts';
 import { AppEvents } from '../node/handles/app-events.ts';
-import type { App } from '../node/handles/running-app.ts';
+import type { App } from '../node/api/app-types.ts';
 import { StatusStream } from '../node/status/status-stream.ts';
 import { deferred, type Holder } from './roving-app.ts';
 import { isPassing, Setback } from './setback.ts';
-import type { LockState, TabApp, TabStatus } from './tab-types.ts';
+import type { LockState, CoreTabApp, CoreTabStatus } from './tab-types.ts';
 
 export interface LifeCyclePort {
-  readStatus(): TabStatus;
+  readStatus(): CoreTabStatus;
   /** Brings the stash and the status up to date. */
   review(): void;
   close(): Promise<void>;
@@ -22,7 +22,7 @@ export interface LifeCyclePort {
 export class LifeCycle {
   readonly changed: Subject<void> = new Subject();
   readonly events: AppEvents = new AppEvents();
-  readonly status: StatusStream<TabStatus>;
+  readonly status: StatusStream<CoreTabStatus>;
   /** Set by {@link failed}. The app clears it once it has recovered. */
   setback: Setback | undefined;
   /** Any other stop of the running app ends this one. */
@@ -45,9 +45,9 @@ export class LifeCycle {
   }
 
   /** The app's public handle: the members that all forms have, and its own. */
-  facade<Own extends object>(own: Own): Omit<TabApp, 'saved'> & Own {
+  facade<Own extends object>(own: Own): CoreTabApp & Own {
     const { status } = this;
-    const shared: Omit<TabApp, 'saved'> = {
+    const shared: CoreTabApp = {
       ready: this.#ready.promise,
       changed$: this.changed.asObservable(),
       events$: this.events.stream,

@@ -1,6 +1,6 @@
 /** The failures that an app of `tabNode` outlives, and when it tries again. */
 import { HearsayError, type ErrorCode } from '../base/errors.ts';
-import type { TabStatus } from './tab-types.ts';
+import type { CoreTabStatus } from './tab-types.ts';
 
 const MAX_REST_TICKS = 32;
 /** A next try that takes this long counts as failed: without its database, an agent may not even stop. */
@@ -28,7 +28,7 @@ export function startError(thrown: unknown): Error {
 }
 
 /** The fields of the status that say whether the browser's storage caused an error. */
-export function storageFaultOf(error: unknown): Pick<TabStatus, 'isStorageFull' | 'isStorageBlocked'> {
+export function storageFaultOf(error: unknown): Pick<CoreTabStatus, 'isStorageFull' | 'isStorageBlocked'> {
   const causes = causesOf(error);
   if (causes.some(({ name }) => name === 'QuotaExceededError')) return { isStorageFull: true };
   const isUnopened = (one: Error): boolean =>
@@ -57,7 +57,7 @@ export class Setback {
     return isStuck && storageFaultOf(this.error).isStorageFull !== true;
   }
 
-  get status(): Partial<TabStatus> {
+  get status(): Partial<CoreTabStatus> {
     return { ...storageFaultOf(this.error), ...(this.needsReload && { needsReload: true }) };
   }
 

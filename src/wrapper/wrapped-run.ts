@@ -1,7 +1,10 @@
 /** One run of a wrapped app, among friends or in a group. Types only. */
-import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../base/agent.ts';
+import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire, Mark, WrappedObject } from '../base/agent.ts';
+import type { Traits } from '../base/traits.ts';
+import type { MarkCodec } from '../marks/define-marks.ts';
 import type { GossipConfig } from './config.ts';
-import type { StaticSettings } from './effects/route-effects.ts';
+import type { StaticSettings, Keyed } from './effects/route-effects.ts';
+import type { InnerAgent } from './inner-agent.ts';
 
 /**
  * The event handlers of a wrapped app, from a start to the next stop or restart. `GossipRun` implements them for gossip
@@ -30,3 +33,34 @@ export interface Wrapped<Target> {
 
 /** `WrapperHost.beginRun`. */
 export type BeginRun<Target> = (wrapped: Wrapped<Target>) => WrappedRun;
+
+/** An extension whose run takes the place of a plain `GossipRun` among friends. */
+interface RunPart {
+  begin(inner: InnerAgent, code: StaticSettings, bowl: Bowl): WrappedRun;
+}
+
+/** What a store or a class adds to the agent that was generated for it. */
+export interface ObjectPart extends RunPart {
+  /** For {@link Wrapped.target}. */
+  readonly target: object;
+  readonly wrapped: WrappedObject;
+  /** Whether its calls name their authors, which rules out `pass`. */
+  readonly needsAuthors: boolean;
+  readonly isLogged: boolean;
+}
+
+/** What marks with a `key` add to an app. */
+export interface ItemsPart extends RunPart {
+  readonly keyed: Keyed;
+  /** The further pokes to which the app is open. */
+  readonly pokes: readonly Mark[];
+  /** Resolves once `begin` works. */
+  load(): Promise<void>;
+  preverify(run: WrappedRun, mark: Mark, payload: Uint8Array): ReturnType<Traits['preverify']>;
+}
+
+/**
+ * @returns `undefined` if no mark has a `key`
+ * @throws HearsayError for a mark that this entry point cannot serve
+ */
+export type ItemsOf = (marks: MarkCodec, isDurable: boolean, isFiltered: boolean) => ItemsPart | undefined;

@@ -195,7 +195,7 @@ const itemsApp = {
 export const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
   '.': main,
   './gossip': async (world) => {
-    const [, { tabNode: _tabNode, ...methods }] = await main(world);
+    const [, methods] = await main(world);
     return [gossip, methods];
   },
   './yjs': async ({ group }) => [

@@ -1,7 +1,7 @@
 /** `pals.redeem` and `node.accept` with `wait`. */
 import { expect, test } from '@jest/globals';
 import { implementationOf } from '../../src/base/util/public-api-facade.ts';
-import type { GroupsPart } from '../../src/node/root/extensions-part.ts';
+import type { ExtensionsPart } from '../../src/node/root/extensions-part.ts';
 import type { HearsayNode } from '../../src/index.ts';
 import { ManualClock } from '../support/clock.ts';
 import { next, TestNetwork } from '../support/nodes.ts';
@@ -139,6 +139,6 @@ test('a join that 0.12 has saved with unknown options goes on without them', asy
   const [ann, bob] = [await net.node('ann'), await net.node('bob')];
   const link = await (await ann.group('trip')).invite();
   const options = { as: 'holiday', retention: { messages: 5, days: 3 }, files: { qouta: 1 } } as object;
-  await (implementationOf(bob) as { part: GroupsPart }).part.accept(link, { options, wasHere: false });
+  await (implementationOf(bob) as { part: ExtensionsPart }).part.accept(link, { options, wasHere: false });
   expect((await bob.group('holiday', { create: false })).name).toBe('holiday');
 });

@@ -49,7 +49,7 @@ export function entryPoints(): ReadonlyMap<string, string> {
   );
 }
 
-/** Every export once, under the first entry point that has it. */
+/** Every export once, under the first entry point that has it. One of `hearsay` stands for its namesake in the core. */
 export function publicExports(): PublicExport[] {
   const entries = entryPoints();
   const { config } = ts.readConfigFile(join(ROOT, 'tsconfig.json'), (path) => readFileSync(path, 'utf8')) as {
@@ -59,13 +59,18 @@ export function publicExports(): PublicExport[] {
   const program = ts.createProgram([...entries.values()], { ...options, pathsBasePath: ROOT });
   const checker = program.getTypeChecker();
   const found = new Map<ts.Symbol, { name: string; entry: string }>();
+  const [whole, bases] = [new Map<string, ts.Symbol>(), new Map<string, ts.Symbol>()];
   for (const [entry, file] of entries)
     for (const alias of checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)!)!)) {
       const symbol = resolved(checker, alias);
       if (!found.has(symbol)) found.set(symbol, { name: alias.name, entry });
+      if (entry === 'hearsay') whole.set(alias.name, symbol);
+      else if (entry === 'hearsay/gossip' && (whole.get(alias.name) ?? symbol) !== symbol)
+        bases.set(alias.name, symbol);
     }
+  for (const symbol of bases.values()) found.delete(symbol);
   // The beta half of a union, such as `ExtensionNodeEvent`, is documented with the whole union.
-  const owners = [...found.keys()].filter(({ name }) => !name.startsWith('Extension'));
+  const owners = [...found.keys(), ...bases.values()].filter(({ name }) => !name.startsWith('Extension'));
   const reader = new TypeReader(checker, new Set(owners.flatMap(({ declarations = [] }) => declarations)));
   return [...found].map(([symbol, names]) => ({
     ...names,
@@ -74,7 +79,7 @@ export function publicExports(): PublicExport[] {
     hasDocstring:
       symbol.getDocumentationComment(checker).length > 0 ||
       symbol.getJsDocTags(checker).some(({ name }) => name === 'deprecated'),
-    ...reader.read(symbol),
+    ...reader.read(symbol, bases.get(names.name)),
   }));
 }
 
@@ -86,7 +91,8 @@ class TypeReader {
     [this.#checker, this.#exported] = [checker, exported];
   }
 
-  read(symbol: ts.Symbol): Pick<PublicExport, 'members' | 'values' | 'cases'> {
+  /** @param base its namesake in the core, whose members count as its own */
+  read(symbol: ts.Symbol, base: ts.Symbol | undefined): Pick<PublicExport, 'members' | 'values' | 'cases'> {
     const declarations = symbol.declarations ?? [];
     const isType = (symbol.flags & ts.SymbolFlags.Type) !== 0;
     const types = isType
@@ -95,9 +101,10 @@ class TypeReader {
           .flatMap((one) => (ts.isFunctionDeclaration(one) && one.type ? [one.type] : []))
           .filter((type) => ts.isTypeLiteralNode(type))
           .map((type) => this.#checker.getTypeFromTypeNode(type));
+    const owners = [...declarations, ...(base?.declarations ?? [])];
     const isOwn = (member: ts.Symbol): boolean =>
       (member.declarations ?? []).some(
-        (one) => isInSource(one) && (declarations.includes(ownerOf(one)) || !this.#exported.has(ownerOf(one))),
+        (one) => isInSource(one) && (owners.includes(ownerOf(one)) || !this.#exported.has(ownerOf(one))),
       );
     const cases = types.map((type) => (isObject(type) ? this.#checker.getPropertiesOfType(type).filter(isPublic) : []));
     const members = new Map<string, Member>();

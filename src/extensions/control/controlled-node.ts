@@ -1,15 +1,17 @@
 /** The interface through which the control socket uses its node. */
-import type { Observable } from 'rxjs';
-import type { App, RunningApp } from '../../node/handles/running-app.ts';
+import type { GossipNode } from '../../node/api/gossip-node.ts';
+import type { RunningApp } from '../../node/handles/running-app.ts';
+import type { App } from '../../node/api/app-types.ts';
 import type { Clock } from '../../base/clock.ts';
-import type { GroupManager } from '../groups/group-manager.ts';
+import type { Me } from '../devices/me-types.ts';
+import type { GroupManager, AcceptOptions, OpenOptions } from '../groups/group-manager.ts';
+import type { Group } from '../groups/group-types.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
 import type { OpenKeeper } from '../keepers/server/open/open-keeper.ts';
 import type { KeeperUsage } from '../keepers/wire.ts';
 import type { PalLinkStatus } from '../../network/peers/connections/pal-link-status.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
 import type { Host } from '../../runtime/host/host.ts';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
 import type { RemotePort } from './remote-config.ts';
 
 /** The name of the local agent that answers a peek with the URL of the node's web page, if the node serves one. */
@@ -34,9 +36,17 @@ export interface PalOutlook extends PalLinkStatus {
   readonly name?: string;
 }
 
+/** The members of a node that need groups and devices. */
+export interface WholeNode extends Pick<GossipNode, 'name'> {
+  readonly me: Me;
+  readonly groups: readonly string[];
+  group<T = unknown>(name: string, options?: OpenOptions<T>): Promise<Group<T>>;
+  accept<T = unknown>(link: string, options?: AcceptOptions<T>): Promise<Group<T>>;
+}
+
 /** The parts of a node from which `controlPortOf` builds its {@link ControlPort}. */
 export interface NodeParts {
-  readonly node: HearsayNode;
+  readonly node: GossipNode & WholeNode;
   /** A live view of the running apps, topics and groups, by name. */
   readonly apps: ReadonlyMap<string, RunningApp>;
   readonly host: Pick<Host, 'peek' | 'rumors'>;
@@ -53,7 +63,7 @@ export interface NodeParts {
 
 export interface ControlPort {
   readonly dir: string;
-  readonly node: HearsayNode;
+  readonly node: GossipNode & WholeNode;
   /** All apps, topics and groups that gossip, by name. */
   readonly apps: () => ReadonlyMap<string, App>;
   /** The apps whose config can be changed, which excludes groups. */
@@ -70,20 +80,4 @@ export interface ControlPort {
   readonly keeper: () => OpenKeeper | undefined;
   /** Access to the config of agents on other nodes. */
   readonly remote: RemotePort;
-}
-
-/** Takes a request as JSON, and gives the reply as JSON, or a stream of replies to be serialised when they are sent. */
-export type Answer = (line: string) => Promise<string | Observable<() => string>>;
-
-export interface ControlServer {
-  /** Ends all connections and refuses new ones. The socket stays, and keeps other nodes out of the directory. */
-  refuse(): void;
-  close(): Promise<void>;
-}
-
-/** The options of a start that the command repeats. */
-export interface RecordedOptions {
-  readonly name: string | undefined;
-  readonly keepers: readonly string[];
-  readonly outbox: boolean;
 }

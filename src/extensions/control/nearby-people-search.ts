@@ -4,17 +4,17 @@
  */
 import { firstValueFrom, type Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
+import type { GossipNode } from '../../node/api/gossip-node.ts';
 import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts';
 
 export class NearbyPeopleSearch {
-  readonly #node: HearsayNode;
+  readonly #node: GossipNode;
   /** The people with whom the user has begun to pair during this search of the local network, by peer id. */
   readonly #greeted = new Map<string, Greeted>();
   /** The subscription that sustains the search between two requests. */
   #search: Subscription | undefined;
 
-  constructor(node: HearsayNode) {
+  constructor(node: GossipNode) {
     this.#node = node;
   }
 

@@ -2,7 +2,8 @@
 import { lazily } from '../../base/util/lazy-import.ts';
 import { KEEPER, type KeeperUsage } from '../keepers/wire.ts';
 import { topicOf } from '../../runtime/host/broadcast-registry.ts';
-import { PAGE, UP, type Answer, type ControlPort, type NodeParts, type PageAddress } from './controlled-node.ts';
+import { PAGE, UP, type ControlPort, type NodeParts, type PageAddress } from './controlled-node.ts';
+import type { Answer } from '../../node/control/control-types.ts';
 import type { RequestHandler } from './request-handler.ts';
 
 const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));

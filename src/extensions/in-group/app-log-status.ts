@@ -6,8 +6,8 @@ import type { AgentEvent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { GroupHandle } from '../groups/api/group-handle.ts';
 import { FILES_FULL, LOG_FULL } from '../groups/sync/shared-map-wiring.ts';
-import type { InGroup } from '../../node/options/run-agent-options.ts';
-import type { AppStatus } from '../../node/status/status-stream.ts';
+import type { InGroup } from './in-group-types.ts';
+import type { AppStatus } from '../status/app-status.ts';
 import { ENTRY_OVERHEAD_BYTES } from './app-message-codec.ts';
 
 /** Apps get `nearly-full` at this share of the group's quota for app messages (our choice). */

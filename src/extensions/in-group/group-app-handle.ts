@@ -7,11 +7,12 @@
 import type { WrappedObject } from '../../base/agent.ts';
 import type { GroupHandle } from '../groups/api/group-handle.ts';
 import { GOSSIP_PUBLISH_MARK } from '../../marks/reserved-paths.ts';
-import type { App, RunningApp } from '../../node/handles/running-app.ts';
+import type { RunningApp } from '../../node/handles/running-app.ts';
+import type { App } from '../../node/api/app-types.ts';
 import { callsOf } from '../../node/handles/replicated-method-stubs.ts';
 import { copyPlain } from '../../marks/deep-copy.ts';
-import type { InGroup } from '../../node/options/run-agent-options.ts';
-import type { StatusSource } from '../../node/status/status-stream.ts';
+import type { InGroup } from './in-group-types.ts';
+import type { StatusSource } from '../status/app-status.ts';
 import { noConfig } from './app-log-view.ts';
 import { Poke, type InGroupAppHost } from './in-group-app-host.ts';
 

@@ -15,13 +15,12 @@ import { storeNotLoaded, type Session, type SessionPort } from '../replicas/laye
 import type { StateHistory } from '../replicas/layer/state-history.ts';
 import { errorOf } from '../../wrapper/effects/event-effects.ts';
 import { owners } from '../replicas/object/object-owners.ts';
-import type { StateApp } from '../../node/handles/running-app.ts';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
-import type { AppStatus } from '../../node/status/status-stream.ts';
+import type { StateApp } from '../replicas/state/state-types.ts';
+import type { GossipNode } from '../../node/api/gossip-node.ts';
+import type { AppStatus } from '../status/app-status.ts';
 import { LifeCycle } from '../../tabs/life-cycle.ts';
 import {
   isAtRest,
-  startApp,
   statusBeforeStart,
   type AppNews,
   type AppSpec,
@@ -29,7 +28,7 @@ import {
   type RovingApp,
 } from '../../tabs/roving-app.ts';
 import { isPassing, startError } from '../../tabs/setback.ts';
-import type { LockState, Stash, TabApp, TabStatus } from '../../tabs/tab-types.ts';
+import type { LockState, Stash, CoreTabApp, CoreTabStatus } from '../../tabs/tab-types.ts';
 
 interface LogNews extends AppNews {
   /** The used share of the app's log, which paces typing. */
@@ -40,13 +39,13 @@ interface LogNews extends AppNews {
 
 export class MirroredApp implements RovingApp {
   readonly key: string;
-  readonly facade: TabApp;
+  readonly facade: CoreTabApp;
   readonly #layered: LayeredObject;
   readonly #holder: Holder;
   readonly #stash: Stash | undefined;
   readonly #name: string;
   readonly #format: string;
-  readonly #start: (node: HearsayNode) => Promise<unknown>;
+  readonly #start: (node: GossipNode) => Promise<unknown>;
   readonly #life: LifeCycle;
   readonly #failures = new Subject<Error>();
   #session: Session | undefined;
@@ -70,7 +69,7 @@ export class MirroredApp implements RovingApp {
     this.#told = statusBeforeStart(spec, holder);
     this.#stash = holder.stashOf(this.key);
     this.#format = JSON.stringify([layered.form.version, ...layered.form.schemas.keys()]);
-    this.#start = (node) => startApp(node, spec);
+    this.#start = (node) => holder.parts.startApp(node, spec);
     this.#life = new LifeCycle(holder, {
       readStatus: () => this.#readStatus(),
       review: () => this.#review(),
@@ -126,7 +125,7 @@ export class MirroredApp implements RovingApp {
     ready.then(loaded, (error: unknown) => (cancel(), this.end(errorOf(error))));
   }
 
-  async sync(node: HearsayNode, isDropped: () => boolean): Promise<void> {
+  async sync(node: GossipNode, isDropped: () => boolean): Promise<void> {
     if (this.#loading !== undefined) return;
     if (this.#isStopping) return this.#life.phase === 'closing' ? this.end(notSaved()) : undefined;
     try {
@@ -218,7 +217,7 @@ export class MirroredApp implements RovingApp {
     };
   }
 
-  async #run(node: HearsayNode): Promise<void> {
+  async #run(node: GossipNode): Promise<void> {
     [this.#isStarting, this.#life.isStopExpected] = [true, false];
     if (this.#layered.form.methods !== undefined && this.#session === undefined) this.#openSession();
     this.#layered.resumable = this.#session;
@@ -343,7 +342,7 @@ export class MirroredApp implements RovingApp {
     this.#holder.post({ key: this.key, status, fill });
   }
 
-  #readStatus(): TabStatus {
+  #readStatus(): CoreTabStatus {
     const setback = this.#life.setback?.status;
     // The session reports `outdated` once, and outlives the running app.
     const outdated = this.#life.events.status.isOutdated && { isOutdated: true as const };

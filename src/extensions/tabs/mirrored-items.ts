@@ -1,11 +1,12 @@
 /** One tab's copy of an app's items and replies. After its start, the tab with the node sends only what has changed. */
-import { distinctUntilChanged, map, merge, of, Subject, type Observable } from 'rxjs';
+import { distinctUntilChanged, EMPTY, map, merge, of, Subject, switchMap, type Observable } from 'rxjs';
 import type { Mark } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
+import type { ItemKey } from '../../marks/item-types.ts';
 import { isPlain } from '../../marks/payload-cbor-encoder.ts';
-import type { ItemsApp } from '../../node/handles/running-app.ts';
-import type { ItemsMirror } from '../../tabs/roving-app.ts';
+import type { ItemsApp } from '../items/items-app.ts';
+import type { ItemsMirror, ItemsPort } from '../../tabs/roving-app.ts';
 
 interface Entry {
   readonly address: string;
@@ -36,6 +37,19 @@ export class MirroredItems implements ItemsMirror {
   /** @param marks those with a `key` */
   constructor(marks: readonly Mark[]) {
     this.#marks = marks;
+  }
+
+  membersOf({ running$, command }: ItemsPort): Readonly<Record<keyof ItemsApp, unknown>> {
+    return {
+      ended$: running$.pipe(switchMap((app) => (app as ItemsApp | undefined)?.ended$ ?? EMPTY)),
+      items: (mark: Mark) => this.items(mark),
+      items$: (mark: Mark) => this.items$(mark),
+      replies: () => this.replies(),
+      replies$: this.replies$,
+      withdraw: (mark: Mark, key: ItemKey) => command({ type: 'withdraw', mark, key }),
+      reply: (address: string, mark: Mark, data: unknown) => command({ type: 'reply', address, mark, data }),
+      remove: (address: string) => command({ type: 'remove', address }),
+    };
   }
 
   items(mark: Mark): List {

@@ -1,7 +1,7 @@
 /** The public interface of `share`. */
 import type { Group } from '../../extensions/groups/group-types.ts';
-import type { NodeOptions } from '../../node/options/check-options.ts';
-import type { TabApp, TabNode } from '../../tabs/tab-types.ts';
+import type { NodeOptions } from '../../full/node-options.ts';
+import type { TabApp, TabNode } from '../../full/tab-types.ts';
 import type { StateHistory } from '../../extensions/replicas/layer/state-history.ts';
 import type { StateRules } from '../../extensions/replicas/state/shared-store.ts';
 import type { Texts } from './texts.ts';

@@ -35,6 +35,17 @@ const KNOWN = [
   'logger',
 ];
 
+/** Those of `KNOWN` that `hearsay/gossip` refuses. */
+export const EXTENSION_OPTIONS: readonly string[] = [
+  'link',
+  'showCode',
+  'backup',
+  'storeForFriends',
+  'storeForAnybody',
+  'keepers',
+  'outbox',
+];
+
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` for an unknown or removed option */
 export function expectNodeOptions(given: object): void {
   refuseRemovedOptions('createNode', given);

@@ -1,25 +1,22 @@
 /** The node of `hearsay/gossip`: the core alone. It has no groups, is no keeper, and takes each device for a person. */
+import { EMPTY } from 'rxjs';
 import { refuse, type Agent } from '../../base/agent.ts';
-import { HearsayError } from '../../base/errors.ts';
+import type { HearsayError } from '../../base/errors.ts';
+import { extensionRefusal, refuseExtensionOptions } from '../../base/extension-refusal.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import { traitsOf } from '../../base/traits.ts';
 import { facadeOf } from '../../base/util/public-api-facade.ts';
-import type { Answer } from '../../extensions/control/controlled-node.ts';
-import type { CorePort, GroupsPart, NodeSetup } from './extensions-part.ts';
+import type { Answer } from '../control/control-types.ts';
+import { checkOptions } from '../options/check-options.ts';
+import type { GossipNodeOptions } from '../api/option-types.ts';
+import { EXTENSION_OPTIONS } from '../options/expect-node-options.ts';
+import { withAbsoluteDir } from '../options/with-absolute-dir.ts';
+import type { CorePort, ExtensionsPart, NodeSetup } from './extensions-part.ts';
 import { GOSSIP_NODE, type GossipNode } from '../api/gossip-node.ts';
 import { NodeCore } from './node-core.ts';
 import { startCore } from './start-core.ts';
 import type { Prepare } from './open-storage.ts';
-import type { GossipNodeOptions, GroupsOption, NodeOptions } from '../options/check-options.ts';
 import { savedInvites } from './waiting-invites.ts';
-
-const ADVICE = "Import `createNode` from 'hearsay', not from 'hearsay/gossip'.";
-
-const GROUPS_OPTIONS: Readonly<Record<GroupsOption, true>> = {
-  link: true,
-  showCode: true,
-  backup: true,
-  storeForFriends: true,
-  storeForAnybody: true,
-};
 
 /**
  * The built-in agents of a full node. Any saved value but the harmless ones may decide whom the user trusts: a block
@@ -30,14 +27,10 @@ const BUILT_IN = [
   { agent: 'hearsay/me', harmless: /^name$/, holds: "linked devices, a backup's key or a friend's list of devices" },
 ] as const;
 
-function unsupported(field: string, problem: string): HearsayError {
-  return new HearsayError('HEARSAY_NOT_SUPPORTED', { field, message: `${problem} ${ADVICE}` });
-}
-
 const refuseGroupData: Prepare = async ({ store, dir }) => {
   const field = dir === undefined ? 'store' : 'dir';
   const refusal = (holds: string): HearsayError =>
-    unsupported(field, `This \`${field}\` holds ${holds}, which a node without groups cannot honour.`);
+    extensionRefusal(field, `This \`${field}\` holds ${holds}, which a node without groups cannot honour.`);
   for (const { agent, harmless, holds } of BUILT_IN)
     if ((await store.scanAgent(agent, (key) => harmless.test(key))).includes(false)) throw refusal(holds);
   if ((await savedInvites(store)).some(({ group }) => group !== undefined)) throw refusal('an invite to a group');
@@ -46,42 +39,88 @@ const refuseGroupData: Prepare = async ({ store, dir }) => {
 /** Runs under each built-in name, so that no app saves there. It refuses device lists, and knows no group's invite. */
 const STAND_IN: Agent = { open: { paths: ['/group', '/welcome'] }, onWatch: () => refuse('bad-invite') };
 
-function withoutGroups({ identity, run }: CorePort): GroupsPart {
+/** Refuses also an agent from the `withGossip` of `hearsay`, if it uses an extension. */
+export function expectCoreApp(agent: Agent, options: object | undefined): void {
+  if (options !== undefined && 'in' in options) throw extensionRefusal('in', 'This node has no groups.');
+  const { wrapped, hasItems, notifyingMarks, passWaitMs } = traitsOf(agent);
+  if (wrapped !== undefined || hasItems || notifyingMarks.length > 0 || passWaitMs !== undefined)
+    throw extensionRefusal('agent', 'This app uses an extension, which this node lacks.');
+}
+
+const nothing = (): undefined => undefined;
+
+function withoutExtensions({ identity, run }: CorePort): ExtensionsPart {
   return {
     devicesOf: (peer) => [peer],
     furtherDevicesOf: () => [],
     isOurs: () => false,
-    nameOf: () => undefined,
+    isOursInGroup: () => false,
+    nameOf: nothing,
     isRemoved: () => false,
+    isRestored: () => false,
+    successorsOf: nothing,
     personOf: (peer) => (peer === identity.id ? peer : undefined),
-    choicesOf: () => undefined,
+    choicesOf: nothing,
     warnings: () => [],
     verdict: () => Promise.resolve({ refused: 'not-a-member', isMember: false }),
+    gestures: undefined,
+    isCutOff: false,
+    backups: undefined,
+    learnsTrust: undefined,
+    peopleChanged$: EMPTY,
+    offlineText: undefined,
+    forAnybody: undefined,
+    startKeepers: nothing,
     start: async () => {
       for (const { agent } of BUILT_IN) await run(agent, STAND_IN);
     },
-    accept: () => Promise.reject(unsupported('link', 'This node has no groups.')),
-    runInGroup: () => Promise.reject(unsupported('in', 'This node has no groups.')),
+    openOutbox: () => Promise.resolve({}),
+    runApp({ agent, options, amongFriends }) {
+      expectCoreApp(agent, options);
+      return amongFriends();
+    },
+    accept: () => Promise.reject(extensionRefusal('link', 'This node has no groups.')),
+    renamed: nothing,
+    palChanged: nothing,
+    trustChanged: nothing,
+    friendDropped: nothing,
+    finishApps: nothing,
+    finish: nothing,
+    close: nothing,
   };
 }
 
-class GossipOnlyNode extends NodeCore<GroupsPart> implements GossipNode {
+class GossipOnlyNode extends NodeCore<ExtensionsPart> {
   constructor(setup: NodeSetup) {
-    super(setup, withoutGroups);
+    super(setup, withoutExtensions);
+  }
+
+  hasGroupFrom(): boolean {
+    return false;
   }
 
   /** The control socket still opens, since it is part of the directory's lock. */
   protected answerRequests(): Answer {
-    const { code, field, message } = unsupported('command', 'The app that runs this node takes no commands.');
+    const { code, field, message } = extensionRefusal('command', 'The app that runs this node takes no commands.');
     return () => Promise.resolve(JSON.stringify({ ok: false, error: { code, field, message } }));
   }
 }
 
-/** Implements `createNode` of `hearsay/gossip`. */
-export async function startGossipNode(given: GossipNodeOptions): Promise<GossipNode> {
-  // `startCore` refuses what is no object. A string has a method `link`.
-  for (const field of Object.keys(GROUPS_OPTIONS) as GroupsOption[])
-    if (typeof given === 'object' && (given as NodeOptions | null)?.[field] !== undefined)
-      throw unsupported(field, `The option \`${field}\` needs a node with groups.`);
-  return facadeOf<GossipNode>(await startCore(GossipOnlyNode, given, refuseGroupData), GOSSIP_NODE);
+/**
+ * Starts a node, which has this user's identity, friends and stored messages, and keeps the links to other nodes. Give
+ * it a `dir` for its data, add friends with `node.pals`, and start an app with `node.run`. `node.close()` ends it.
+ * @throws HearsayError `HEARSAY_NOT_SUPPORTED` for an option or a directory that needs an extension, and the errors of
+ *   `createNode` from `hearsay`
+ * @category Basics
+ */
+export async function createNode(options: GossipNodeOptions): Promise<GossipNode> {
+  return startGossipNode(withAbsoluteDir(options));
+}
+
+/** @internal */
+export async function startGossipNode(given: GossipNodeOptions, fixed?: Partial<NodeLimits>): Promise<GossipNode> {
+  refuseExtensionOptions(given, EXTENSION_OPTIONS);
+  const options = await checkOptions(given, fixed);
+  const node = await startCore(GossipOnlyNode, given, options, refuseGroupData);
+  return facadeOf(node as unknown as GossipNode, GOSSIP_NODE);
 }

@@ -7,7 +7,8 @@ import type { AnyLevel } from '../../store/database/abstract-level-operations.ts
 import { damageReported, openNodeStore } from '../../store/open-node-store.ts';
 import type { Store } from '../../store/store.ts';
 import { openIdentity, type Identity } from '../../transport/identity.ts';
-import type { NodeOptions } from '../options/check-options.ts';
+import type { CheckedOptions } from '../options/check-options.ts';
+import type { GossipNodeOptions } from '../api/option-types.ts';
 
 export interface Storage {
   readonly store: Store;
@@ -26,8 +27,8 @@ export type Prepare = (
 
 /** @param given has passed `checkOptions`, so `dir` is set wherever it is needed */
 export async function openStorage(
-  given: NodeOptions,
-  limits: NodeLimits,
+  given: GossipNodeOptions,
+  { limits, isKeeperForAnybody }: CheckedOptions,
   clock: Clock,
   prepare: Prepare,
 ): Promise<Storage> {
@@ -48,7 +49,7 @@ export async function openStorage(
       reportsLater: true,
     },
   );
-  if (store.wasKeeperForAnybody && given.storeForAnybody === undefined) {
+  if (store.wasKeeperForAnybody && !isKeeperForAnybody) {
     const message = 'What this node has stored for others is served only with `storeForAnybody`, or `--store`.';
     damaged(new HearsayError('HEARSAY_STORE_FAILED', { field: 'storeForAnybody', message }));
   }

@@ -2,33 +2,32 @@
 import { nextTurn } from '#platform';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import { ConfirmedClock } from '../../base/confirmed-clock.ts';
-import type { NodeLimits } from '../../base/limits.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { NodeEvents } from '../../network/peers/node-events.ts';
 import { enterNetwork } from '../../store/network-record.ts';
-import type { GroupsPart, NodeSetup } from './extensions-part.ts';
+import type { CheckedOptions } from '../options/check-options.ts';
+import type { GossipNodeOptions } from '../api/option-types.ts';
+import type { ExtensionsPart, NodeSetup } from './extensions-part.ts';
 import type { InjectedDependencies } from './injected-dependencies.ts';
 import type { Logger } from './logger.ts';
 import type { NodeCore } from './node-core.ts';
 import { openStorage, type Prepare } from './open-storage.ts';
-import { checkOptions, type NodeOptions } from '../options/check-options.ts';
 
 const loadLogging = /* @__PURE__ */ lazily(() => import('./logger.ts'));
 
-/** Checks the options, opens the storage, and starts a node of this class. A failure leaves nothing open. */
-export async function startCore<Node extends NodeCore<GroupsPart>>(
-  Class: new (setup: NodeSetup) => Node,
-  given: NodeOptions,
+/** Opens the storage, and starts a node of this class. A failure leaves nothing open. */
+export async function startCore<Node extends NodeCore<ExtensionsPart>, Options extends CheckedOptions>(
+  Class: new (setup: NodeSetup<Options>) => Node,
+  given: GossipNodeOptions,
+  options: Options,
   prepare: Prepare,
-  fixed?: Partial<NodeLimits>,
   surroundings?: InjectedDependencies,
 ): Promise<Node> {
-  const options = await checkOptions(given, fixed);
   const clock = new ConfirmedClock(given.clock ?? systemClock);
   const events = new NodeEvents();
   events.stream.subscribe(({ type }) => type === 'link-up' && clock.confirm());
   const logApp = given.logger && (await startLogging(given.logger, clock, events));
-  const { store, identity, name, dir, reportDamage } = await openStorage(given, options.limits, clock, prepare);
+  const { store, identity, name, dir, reportDamage } = await openStorage(given, options, clock, prepare);
   let node: Node | undefined;
   try {
     await enterNetwork(store, options.network, options.networkKey);

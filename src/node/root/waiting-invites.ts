@@ -3,10 +3,9 @@ import { nextTurn } from '#platform';
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { WaitingJoin } from '../../extensions/groups/group-manager.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { NodeEvents } from '../../network/peers/node-events.ts';
-import type { MailboxRedemption, RedemptionEnd } from '../../extensions/outbox/outbox-port.ts';
+import type { MailboxRedemption, RedemptionEnd } from '../../base/mailbox-redemption.ts';
 import { isDeviceLink, parseInvite, type Invite } from '../../pals/invite-link.ts';
 import { tokenHash } from '../../pals/invite-table.ts';
 import type { Store } from '../../store/store.ts';
@@ -22,7 +21,7 @@ const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [1_000, 30_000];
 
 export interface WaitingInvite {
   readonly link: string;
-  readonly group?: WaitingJoin;
+  readonly group?: object;
 }
 
 type Attempt = (invite: WaitingInvite, signal: AbortSignal) => Promise<unknown>;

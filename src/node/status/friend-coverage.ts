@@ -3,11 +3,12 @@ import type { PeerId } from '../../base/ids.ts';
 import { MAX_FRIEND_DEVICES } from '../../base/limits.ts';
 import type { PalsEvent } from '../../pals/core/types.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
-import type { CorePort, GroupsPart } from '../root/extensions-part.ts';
+import type { CoreStatus } from '../api/status-types.ts';
+import type { CorePort, ExtensionsPart } from '../root/extensions-part.ts';
 import type { GossipStatus } from './status-stream.ts';
 
 type FriendCoveragePort = Pick<CorePort, 'events' | 'host'>;
-type Devices = Pick<GroupsPart, 'gestures' | 'isOurs' | 'isOursInGroup' | 'backups' | 'personOf' | 'isCutOff'>;
+type Devices = Pick<ExtensionsPart, 'gestures' | 'isOurs' | 'isOursInGroup' | 'backups' | 'personOf' | 'isCutOff'>;
 
 const WARNED_DEVICES = 0.8 * MAX_FRIEND_DEVICES;
 
@@ -31,7 +32,7 @@ export class FriendCoverage {
       this.#port.events.emit({ type: 'many-friends', devices, limit: MAX_FRIEND_DEVICES });
   }
 
-  flagsOf(app: string): Pick<GossipStatus, 'needsMeeting' | 'unanswered' | 'unansweredBy' | 'isSyncing' | 'isRemoved'> {
+  flagsOf(app: string): Omit<GossipStatus, keyof CoreStatus> {
     const { gestures, backups } = this.#devices;
     const leftOut = this.#leftOutBy(app);
     const doubtful = backups?.restore() === undefined ? gestures?.unconvinced : gestures?.unheard;
@@ -41,12 +42,11 @@ export class FriendCoverage {
     const reachesNobody =
       leftOut.length > 0 &&
       leftOut.length >=
-        [...this.#targets].filter((pal) => !this.#devices.isOurs(pal) && this.#devices.isOursInGroup?.(pal) !== true)
-          .length;
+        [...this.#targets].filter((pal) => !this.#devices.isOurs(pal) && !this.#devices.isOursInGroup(pal)).length;
     return {
       ...(this.#targets.size > MAX_FRIEND_DEVICES && { needsMeeting: true }),
       ...(unanswered.length > 0 && { unanswered: unanswered.length, unansweredBy }),
-      ...(this.#devices.isCutOff === true && { isRemoved: true }),
+      ...(this.#devices.isCutOff && { isRemoved: true }),
       ...(reachesNobody && { isSyncing: true }),
     };
   }

@@ -1,6 +1,6 @@
 /** Turns `--port` and `--host-alias` into a node's listen and announce addresses. */
 import { expect } from '../../base/errors.ts';
-import type { NodeOptions } from '../../node/options/check-options.ts';
+import type { NodeOptions } from '../../full/node-options.ts';
 import { readAddress } from '../../transport/address/address.ts';
 import { rtcTransport } from '../../transport/rtc/rtc-transport.ts';
 import { wsTransport } from '../../transport/ws/ws.ts';

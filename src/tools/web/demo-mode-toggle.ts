@@ -1,6 +1,6 @@
 /** Switches all open pages between the real node and the demo, in which a separate node has scripted friends. */
 import type { Subscription } from 'rxjs';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../full/hearsay-node.ts';
 import type { Attachment } from '../../extensions/groups/files/attachment.ts';
 import type { GroupFile } from '../../extensions/groups/files/file-api-interfaces.ts';
 import type { FileSource } from '../../extensions/groups/files/storage/file-store.ts';

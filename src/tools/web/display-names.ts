@@ -9,8 +9,8 @@ import { fact, forget, refuse, save, watch, type Agent } from '../../base/agent.
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { App } from '../../node/handles/running-app.ts';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
+import type { App } from '../../node/api/app-types.ts';
+import type { HearsayNode } from '../../full/hearsay-node.ts';
 
 /** The longest display name in UTF-8 bytes. With `LABEL`, a nickname must fit the 64 bytes of a pal label. */
 const MAX_BYTES = 56;

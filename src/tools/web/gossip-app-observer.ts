@@ -7,7 +7,7 @@ import type { Rumor } from '../../base/agent.ts';
 import type { Trace } from '../../base/delivery-trace-types.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { liveOf } from '../../node/handles/received-readers.ts';
-import type { GossipApp } from '../../node/handles/running-app.ts';
+import type { GossipApp } from '../../full/app-types.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedGossipMessages } from './saved-gossip-messages.ts';
 import type { HopView, MessageView } from './page-protocol.ts';

@@ -1,7 +1,7 @@
 /** Opens a node's groups, and mirrors them into the web page's view model. */
 import { Subscription } from 'rxjs';
 import type { Group } from '../../extensions/groups/group-types.ts';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../full/hearsay-node.ts';
 import { GroupObserver, PAGE_GROUP_OPTIONS } from './group-observer.ts';
 import type { GroupView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';

@@ -15,7 +15,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Newcomer } from '../../extensions/devices/me-types.ts';
 import { removeDevice, removeMember } from '../../extensions/control/remove-member.ts';
 import { changeRole, leaveGroup } from '../../extensions/control/role-change-requests.ts';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../full/hearsay-node.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
 import type { SavedGossipMessages } from './saved-gossip-messages.ts';

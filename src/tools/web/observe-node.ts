@@ -1,6 +1,6 @@
 /** Writes a node's link and pal events to the web page's activity log, in everyday words. */
 import type { Subscription } from 'rxjs';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../full/hearsay-node.ts';
 import type { NodeEvent } from '../../network/peers/node-events.ts';
 import type { ViewModel } from './view-model.ts';
 import { TWIN } from '../../transport/link-core/twin-detector.ts';

@@ -1,7 +1,7 @@
 /** Builds the web page's list of people from a node's pals, links, and the metrics of one app. */
 import type { PeerId } from '../../base/ids.ts';
 import type { PeerMetrics } from '../../base/metrics-types.ts';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../full/hearsay-node.ts';
 import type { PersonView } from './page-protocol.ts';
 
 /** The most people that the web page lists, connected ones first (our choice). A longer table would be hard to read. */

@@ -1,7 +1,7 @@
 /** Persists a gossip app's latest messages in a ring buffer, so that the web page still shows them after a restart. */
 import { save, type Agent } from '../../base/agent.ts';
-import type { App } from '../../node/handles/running-app.ts';
-import type { HearsayNode } from '../../node/api/gossip-node.ts';
+import type { App } from '../../node/api/app-types.ts';
+import type { HearsayNode } from '../../full/hearsay-node.ts';
 import type { MessageView } from './page-protocol.ts';
 
 const NAME = 'diary';

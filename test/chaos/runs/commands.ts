@@ -1,6 +1,6 @@
 /** The commands that a run sends to its node processes, as lines of JSON. The run's side is node-process.ts. */
 import { createInterface } from 'node:readline';
-import type { HearsayNode } from '../../../src/node/api/gossip-node.ts';
+import type { HearsayNode } from '../../../src/full/hearsay-node.ts';
 
 export interface Command<Verb extends string> {
   readonly id: number;

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import type { Item } from '../../../src/marks/item-types.ts';
-import type { ItemsApp } from '../../../src/node/handles/running-app.ts';
+import type { ItemsApp } from '../../../src/extensions/items/items-app.ts';
 import { MirroredItems } from '../../../src/extensions/tabs/mirrored-items.ts';
 import { ItemList } from '../../../src/extensions/items/item-list.ts';
 

@@ -1,7 +1,7 @@
 /** Whole nodes with `outbox: true`, of which no two are online together unless a test says so. */
 import { describe, expect, test } from '@jest/globals';
 import { defineMarks, withGossip, type GossipStatus, type HearsayNode } from '../../../src/index.ts';
-import { checkOptions } from '../../../src/node/options/check-options.ts';
+import { checkNodeOptions } from '../../../src/full/check-node-options.ts';
 import { HOLD_MS } from '../../../src/extensions/outbox/core/read-position.ts';
 import { MAX_GREETING_BYTES } from '../../../src/extensions/outbox/writing/greeting.ts';
 import { runList } from '../../node/status/lists.ts';
@@ -368,7 +368,7 @@ describe('the option', () => {
 
   test('lifts `seenRetentionMs`, since a copy can outlast it in an outbox', async () => {
     const given = { dir: 'ann', keepers: ['ws://127.0.0.1:1'], limits: { seenRetentionMs: DAY_MS } };
-    const checked = await Promise.all([false, true].map((outbox) => checkOptions({ ...given, outbox })));
+    const checked = await Promise.all([false, true].map((outbox) => checkNodeOptions({ ...given, outbox })));
     expect(checked.map(({ limits }) => limits.seenRetentionMs)).toEqual([DAY_MS, Number.MAX_SAFE_INTEGER]);
   });
 

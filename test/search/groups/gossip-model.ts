@@ -1,6 +1,6 @@
 /** The model of the app under `withGossip`: who was whose friend, and who may and must therefore hear a tip. */
-import type { HearsayNode } from '../../../src/node/api/gossip-node.ts';
-import type { AppStatus } from '../../../src/node/status/status-stream.ts';
+import type { HearsayNode } from '../../../src/full/hearsay-node.ts';
+import type { AppStatus } from '../../../src/extensions/status/app-status.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { hasHandlers, HOPS, type Tips } from './apps.ts';
 import type { Device } from './device.ts';

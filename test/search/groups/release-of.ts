@@ -2,7 +2,7 @@
 import { openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import { startNode } from '../../../src/full/node.ts';
-import { withGossip } from '../../../src/wrapper/with-gossip.ts';
+import { withGossip } from '../../../src/full/with-gossip.ts';
 import type { Device } from './device.ts';
 import * as earlier from './earlier-release.ts';
 

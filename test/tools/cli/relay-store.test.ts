@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { freePort } from '../../../bench/lib/free-port.js';
 import { Command } from 'commander';
 import { merge } from 'rxjs';
-import { checkOptions } from '../../../src/node/options/check-options.ts';
+import { checkNodeOptions } from '../../../src/full/check-node-options.ts';
 import { relayOptions } from '../../../src/tools/cli/commands/relay.ts';
 import { relayConfig, type RelayOptions } from '../../../src/tools/cli/relay/options.ts';
 import { next } from '../../support/nodes.ts';
@@ -28,7 +28,7 @@ test.each([
   for (const option of relayOptions()) command.addOption(option);
   const given = command.parse(['--store', '1MB', ...flags], { from: 'user' }).opts<RelayOptions>();
   const { node } = relayConfig({ ...given, port: 0, dir: 'unused' });
-  expect((await checkOptions({ ...node, dir: 'unused' })).storeForAnybody?.days).toBe(days);
+  expect((await checkNodeOptions({ ...node, dir: 'unused' })).storeForAnybody?.days).toBe(days);
 });
 
 test('users who are never online together get all changes, also after kill -9 and after a wiped volume', async () => {

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { BehaviorSubject, concat, defer, NEVER, of } from 'rxjs';
 import { HearsayError } from '../../../src/base/errors.ts';
-import type { HearsayNode } from '../../../src/node/api/gossip-node.ts';
+import type { HearsayNode } from '../../../src/full/hearsay-node.ts';
 import { GroupListObserver } from '../../../src/tools/web/group-list-observer.ts';
 import { ViewModel } from '../../../src/tools/web/view-model.ts';
 import { autoGroupName } from '../../../src/tools/web/default-gossip-app.ts';

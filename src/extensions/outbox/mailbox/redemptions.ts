@@ -12,7 +12,8 @@ import type { Audiences } from '../apps/audiences.ts';
 import type { Contacts } from '../core/contacts.ts';
 import { DAY_MS, RUMOR_LIFE_MS } from '../core/read-position.ts';
 import type { RedemptionAnswer } from '../format/introduction.ts';
-import type { MailboxRedemption, OutboxPort, RedemptionEnd } from '../outbox-port.ts';
+import type { OutboxPort } from '../outbox-port.ts';
+import type { MailboxRedemption, RedemptionEnd } from '../../../base/mailbox-redemption.ts';
 import type { Rings } from '../push/rings.ts';
 
 export interface RedemptionsPort extends Pick<

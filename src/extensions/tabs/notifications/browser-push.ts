@@ -5,6 +5,7 @@ const PERMISSION = 'notifications';
 
 /** `undefined` if the browser lacks them, as on plain HTTP, or in a tab on iOS. */
 export function pushBrowser(dir: string): PushBrowser | undefined {
+  if (!('document' in globalThis)) return undefined;
   if (!('serviceWorker' in navigator && 'PushManager' in globalThis && 'Notification' in globalThis)) return undefined;
   const key = `hearsay-notifications/${JSON.stringify(dir)}`;
   const followPermission = async (listener: () => void): Promise<void> =>

@@ -1,5 +1,5 @@
 /** Chooses the words of the bar for an app's status. Sans-I/O. */
-import type { TabStatus } from '../../../tabs/tab-types.ts';
+import type { TabStatus } from '../../../full/tab-types.ts';
 import { storageText, type Say } from '../texts.ts';
 
 export interface Situation {

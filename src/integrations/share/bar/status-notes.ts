@@ -1,5 +1,5 @@
 /** Chooses the notes of the bar that follow from an app's status. Sans-I/O. */
-import type { TabStatus } from '../../../tabs/tab-types.ts';
+import type { TabStatus } from '../../../full/tab-types.ts';
 import { storageText, type TextKey } from '../texts.ts';
 
 /** Whether a fresh start would help, and would lose nothing that an update can show. */

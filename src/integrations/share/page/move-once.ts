@@ -1,8 +1,8 @@
 /** Lets only the first of several tabs found a group. The caller holds the lock that they share. */
 import { HearsayError } from '../../../base/errors.ts';
 import { shownGroupOf } from '../../../extensions/groups/api/group-internals.ts';
-import type { HearsayNode } from '../../../node/api/gossip-node.ts';
-import type { TabNode } from '../../../tabs/tab-types.ts';
+import type { HearsayNode } from '../../../full/hearsay-node.ts';
+import type { TabNode } from '../../../full/tab-types.ts';
 
 export interface MovingTab<T> extends Pick<TabNode, 'use'> {
   /** Whether any tab has left the group. */

@@ -1,7 +1,7 @@
 /** The result of `share`. It exists before the code of the node has loaded, and outlasts a switch of the group. */
 import { Observable } from 'rxjs';
 import { HearsayError } from '../../../base/errors.ts';
-import type { TabStatus } from '../../../tabs/tab-types.ts';
+import type { TabStatus } from '../../../full/tab-types.ts';
 import type { SharedPage } from '../share-types.ts';
 
 export type PageApp = SharedPage['app'];

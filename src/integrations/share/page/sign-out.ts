@@ -6,7 +6,7 @@
 import { firstValueFrom, from, throwError, timeout, timer } from 'rxjs';
 import { flagsOf } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
-import type { HearsayNode } from '../../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../../full/hearsay-node.ts';
 import { isLockWanted, lockForTab } from '../../../store/database/tab-lock.ts';
 import { sayGoodbye } from './own-access.ts';
 import { reloadPage } from './page-address.ts';

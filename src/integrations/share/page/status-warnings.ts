@@ -1,5 +1,5 @@
 /** The developer's words for the warnings in an app's status. Sans-I/O. */
-import type { TabStatus } from '../../../tabs/tab-types.ts';
+import type { TabStatus } from '../../../full/tab-types.ts';
 
 const LOG = "the group's quota for apps, a quarter of `limits.maxLogBytes`";
 const LOG_REMEDY = 'Call `startAfresh()`, or raise that limit at every member.';

@@ -1,5 +1,5 @@
 /** The public types of `simulateApp`. */
-import type { HearsayNode } from '../../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../../full/hearsay-node.ts';
 import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
 import type { MessageSource, MessageDelivery } from './delivery-log.ts';
 

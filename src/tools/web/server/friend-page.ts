@@ -3,7 +3,7 @@
  * page: it contains no secret, and gives no control over the node that serves it.
  */
 import { expectMethods, expectObject } from '../../../base/argument-checks.ts';
-import type { HearsayNode } from '../../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../../full/hearsay-node.ts';
 import type { WebRequest, WebResponse } from '../../../transport/ws/options.ts';
 import { PAGE_PROBE_PATH } from '../../../transport/ws/page-probe-path.ts';
 import { FRIEND_HEADERS, pageFiles, type PageFile } from './static-files.ts';

@@ -2,9 +2,9 @@
 import { isObservable } from 'rxjs';
 import { expectOptions } from '../../../base/argument-checks.ts';
 import { expect, type HearsayError } from '../../../base/errors.ts';
-import type { App } from '../../../node/handles/running-app.ts';
+import type { App } from '../../../node/api/app-types.ts';
 import { PAGE, type PageAddress } from '../../../extensions/control/controlled-node.ts';
-import type { HearsayNode } from '../../../node/api/gossip-node.ts';
+import type { HearsayNode } from '../../../full/hearsay-node.ts';
 import { gossiper } from '../../../node/topics/gossiper.ts';
 import { SavedGossipMessages } from '../saved-gossip-messages.ts';
 import { pageFiles } from './static-files.ts';

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { HearsayError } from '../../../../src/base/errors.ts';
 import type { Backup } from '../../../../src/extensions/devices/backup/backup.ts';
-import type { NodeOptions } from '../../../../src/node/options/check-options.ts';
+import type { NodeOptions } from '../../../../src/full/node-options.ts';
 import { PROBLEMS, type ProblemsOption } from '../../../../src/node/problems/problems-option.ts';
 import type { GossipConfig, Whos } from '../../../../src/wrapper/config.ts';
 import type { Observable } from 'rxjs';

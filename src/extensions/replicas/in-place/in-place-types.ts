@@ -1,0 +1,28 @@
+/** The options, the agent and the handle of the form `inPlace`. Types only. */
+import type { Agent } from '../../../base/agent.ts';
+import type { SharingOptions } from '../../../wrapper/option-types.ts';
+import type { formOf } from '../../../wrapper/with-gossip.ts';
+import type { StateApp } from '../state/state-types.ts';
+import type { ObjectApp } from '../object/object-types.ts';
+import type { InPlaceCalls, ShownMarks } from './method-types.ts';
+import type { InPlaceRules } from './in-place-replica.ts';
+
+/** The options of `withGossip` for an object whose call sites stay as they are. @beta */
+export interface InPlaceOptions<T, M, By extends boolean = false, State = unknown>
+  extends SharingOptions, InPlaceRules<By, State> {
+  /** Replaces the shared methods on the object, from `node.run` until the app closes. */
+  readonly inPlace: true;
+  /** The methods whose calls travel, with the schemas of their arguments. They are synchronous and deterministic. */
+  readonly methods: M & { readonly [K in Exclude<keyof M, keyof T>]: never };
+}
+
+/** An object under `withGossip` with `inPlace`. The extra property exists only for the type checker. @beta */
+export interface GossipInPlace<M> extends Agent {
+  readonly [formOf]: { readonly methods: M };
+}
+
+/** A running object under `inPlace`. In its streams, `data` is a method's argument, or the list of its `args`. @beta */
+export interface InPlaceApp<M> extends Omit<ObjectApp<ShownMarks<M>>, 'call'>, Pick<StateApp, 'saved'> {
+  /** Calls a method of the object, and awaits {@link saved}. */
+  readonly call: InPlaceCalls<M>;
+}
