@@ -11,6 +11,7 @@ import { checkOptions } from '../options/check-options.ts';
 import type { GossipNodeOptions } from '../api/option-types.ts';
 import { EXTENSION_OPTIONS } from '../options/expect-node-options.ts';
 import { withAbsoluteDir } from '../options/with-absolute-dir.ts';
+import { DEVICE_LIST } from '../problems/event-kinds.ts';
 import type { CorePort, ExtensionsPart, NodeSetup } from './extensions-part.ts';
 import { GOSSIP_NODE, type GossipNode } from '../api/gossip-node.ts';
 import { NodeCore } from './node-core.ts';
@@ -18,13 +19,15 @@ import { startCore } from './start-core.ts';
 import type { Prepare } from './open-storage.ts';
 import { savedInvites } from './waiting-invites.ts';
 
+const [GROUPS, ME] = ['groups', 'hearsay/me'];
+
 /**
  * The built-in agents of a full node. Any saved value but the harmless ones may decide whom the user trusts: a block
  * covers all devices in a friend's list, and a group says which devices are the user's own.
  */
 const BUILT_IN = [
-  { agent: 'groups', harmless: /^(folder$|attempts$|past\/)/, holds: 'groups' },
-  { agent: 'hearsay/me', harmless: /^name$/, holds: "linked devices, a backup's key or a friend's list of devices" },
+  { agent: GROUPS, harmless: /^(folder$|attempts$|past\/)/, holds: 'groups' },
+  { agent: ME, harmless: /^name$/, holds: "linked devices, a backup's key or a friend's list of devices" },
 ] as const;
 
 const refuseGroupData: Prepare = async ({ store, dir }) => {
@@ -36,8 +39,22 @@ const refuseGroupData: Prepare = async ({ store, dir }) => {
   if ((await savedInvites(store)).some(({ group }) => group !== undefined)) throw refusal('an invite to a group');
 };
 
-/** Runs under each built-in name, so that no app saves there. It refuses device lists, and knows no group's invite. */
+/** Runs under each built-in name, so that no app saves there. It knows no group's invite. */
 const STAND_IN: Agent = { open: { paths: ['/group', '/welcome'] }, onWatch: () => refuse('bad-invite') };
+
+/** The mark of the poke in which a friend offers its list of devices. */
+const DEVICES = 'devices';
+
+function refusingDeviceLists({ events, networkLayer }: CorePort): Agent {
+  return {
+    ...STAND_IN,
+    open: { ...STAND_IN.open, pokes: [DEVICES] },
+    onPoke(_command, { src }) {
+      if (networkLayer.isPal(src)) events.count({ type: 'ignored', peer: src, reason: DEVICE_LIST });
+      return refuse('forbidden');
+    },
+  };
+}
 
 /** Refuses also an agent from the `withGossip` of `hearsay`, if it uses an extension. */
 export function expectCoreApp(agent: Agent, options: object | undefined): void {
@@ -49,7 +66,8 @@ export function expectCoreApp(agent: Agent, options: object | undefined): void {
 
 const nothing = (): undefined => undefined;
 
-function withoutExtensions({ identity, run }: CorePort): ExtensionsPart {
+function withoutExtensions(core: CorePort): ExtensionsPart {
+  const { identity, run } = core;
   return {
     devicesOf: (peer) => [peer],
     furtherDevicesOf: () => [],
@@ -72,7 +90,8 @@ function withoutExtensions({ identity, run }: CorePort): ExtensionsPart {
     forAnybody: undefined,
     startKeepers: nothing,
     start: async () => {
-      for (const { agent } of BUILT_IN) await run(agent, STAND_IN);
+      await run(GROUPS, STAND_IN);
+      await run(ME, refusingDeviceLists(core));
     },
     openOutbox: () => Promise.resolve({}),
     runApp({ agent, options, amongFriends }) {
