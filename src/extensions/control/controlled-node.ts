@@ -46,12 +46,14 @@ export interface WholeNode extends Pick<GossipNode, 'name'> {
 
 /** The parts of a node from which `controlPortOf` builds its {@link ControlPort}. */
 export interface NodeParts {
-  readonly node: GossipNode & WholeNode;
+  readonly node: GossipNode;
+  /** `undefined` at a plain relay, as is `groups`. */
+  readonly whole: WholeNode | undefined;
   /** A live view of the running apps, topics and groups, by name. */
   readonly apps: ReadonlyMap<string, RunningApp>;
   readonly host: Pick<Host, 'peek' | 'rumors'>;
   readonly networkLayer: Pick<NetworkLayer, 'outlook' | 'router'>;
-  readonly groups: () => Pick<GroupManager, 'registry' | 'nameOf'>;
+  readonly groups: () => Pick<GroupManager, 'registry' | 'nameOf'> | undefined;
   readonly clock: Clock;
   /**
    * The name of the network that the node belongs to, from the `network` option of `createNode`. Nodes with different
@@ -63,7 +65,9 @@ export interface NodeParts {
 
 export interface ControlPort {
   readonly dir: string;
-  readonly node: GossipNode & WholeNode;
+  readonly node: GossipNode;
+  /** @throws HearsayError `HEARSAY_NOT_SUPPORTED` at a plain relay */
+  readonly whole: () => WholeNode;
   /** All apps, topics and groups that gossip, by name. */
   readonly apps: () => ReadonlyMap<string, App>;
   /** The apps whose config can be changed, which excludes groups. */

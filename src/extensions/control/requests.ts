@@ -1,4 +1,5 @@
 /** Answers the command. `#requests` in package.json picks this file on Node, and browser-stub.ts elsewhere. */
+import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { KEEPER, type KeeperUsage } from '../keepers/wire.ts';
 import { topicOf } from '../../runtime/host/broadcast-registry.ts';
@@ -20,18 +21,23 @@ export function answerRequests(dir: string, parts: NodeParts): Answer {
 
 function controlPortOf(
   dir: string,
-  { node, apps, host, networkLayer, groups, keeper, clock, network }: NodeParts,
+  { node, whole, apps, host, networkLayer, groups, keeper, clock, network }: NodeParts,
 ): ControlPort {
   return {
     dir,
     node,
+    whole() {
+      if (whole !== undefined) return whole;
+      const message = `The node in ${dir} is a relay, which has no groups, devices or backups.`;
+      throw new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'dir', message });
+    },
     apps: () => new Map([...apps].filter(([, app]) => app.gossips)),
     adjustable: () => new Map([...apps].filter(([name, app]) => name === UP || (app.gossips && !app.isGroup))),
-    groups: () => groups().registry.groups,
+    groups: () => groups()?.registry.groups ?? new Map(),
     page: () => apps.get(PAGE)?.peek('/') as PageAddress | undefined,
     outlook: () =>
       networkLayer.outlook.map((each) => {
-        const name = groups().nameOf(each.peer);
+        const name = groups()?.nameOf(each.peer);
         return name === undefined ? each : { ...each, name };
       }),
     kept: () => host.peek(KEEPER, '/') as KeeperUsage | undefined,

@@ -30,7 +30,7 @@ const BUILT_IN = [
   { agent: ME, harmless: /^name$/, holds: "linked devices, a backup's key or a friend's list of devices" },
 ] as const;
 
-const refuseGroupData: Prepare = async ({ store, dir }) => {
+export const refuseGroupData: Prepare = async ({ store, dir }) => {
   const field = dir === undefined ? 'store' : 'dir';
   const refusal = (holds: string): HearsayError =>
     extensionRefusal(field, `This \`${field}\` holds ${holds}, which a node without groups cannot honour.`);
@@ -64,11 +64,16 @@ export function expectCoreApp(agent: Agent, options: object | undefined): void {
     throw extensionRefusal('agent', 'This app uses an extension, which this node lacks.');
 }
 
+interface NoExtensions extends ExtensionsPart {
+  readonly core: CorePort;
+}
+
 const nothing = (): undefined => undefined;
 
-function withoutExtensions(core: CorePort): ExtensionsPart {
+function withoutExtensions(core: CorePort): NoExtensions {
   const { identity, run } = core;
   return {
+    core,
     devicesOf: (peer) => [peer],
     furtherDevicesOf: () => [],
     isOurs: () => false,
@@ -109,7 +114,7 @@ function withoutExtensions(core: CorePort): ExtensionsPart {
   };
 }
 
-class GossipOnlyNode extends NodeCore<ExtensionsPart> {
+export class GossipOnlyNode extends NodeCore<NoExtensions> {
   constructor(setup: NodeSetup) {
     super(setup, withoutExtensions);
   }
@@ -119,7 +124,7 @@ class GossipOnlyNode extends NodeCore<ExtensionsPart> {
   }
 
   /** The control socket still opens, since it is part of the directory's lock. */
-  protected answerRequests(): Answer {
+  protected answerRequests(_dir: string): Answer {
     const { code, field, message } = extensionRefusal('command', 'The app that runs this node takes no commands.');
     return () => Promise.resolve(JSON.stringify({ ok: false, error: { code, field, message } }));
   }
