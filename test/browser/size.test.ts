@@ -20,8 +20,9 @@ interface Friend {
 }
 
 const SCRIPT = fileURLToPath(new URL('../../scripts/size.js', import.meta.url));
-/** Drops a page's first timer, which is the prefetch. On a slow machine it would fire before the message has left. */
-const NO_PREFETCH = '{ const real = setTimeout; globalThis.setTimeout = () => void (globalThis.setTimeout = real); }';
+/** Drops a page's first timer of 2 s, which plans the prefetch. A slow machine would begin it before the message. */
+const NO_PREFETCH =
+  '{ const real = setTimeout; globalThis.setTimeout = (run, ms) => ms === 2000 ? void (globalThis.setTimeout = real) : real(run, ms); }';
 
 async function withNotes(node: HearsayNode): Promise<Friend> {
   const app = await node.run('notes', withGossip({}, { marks: defineMarks({ note: String }), hops: 2 }));

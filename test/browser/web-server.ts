@@ -18,18 +18,20 @@ export interface WebServer {
 /** The packaged Chromium has hardly any fonts, and dies when it has to find out how wide an input is. */
 const PAGE = '<!doctype html><style>input { width: 9em }</style><script type="module" src="/page.js"></script>';
 
+const entriesIn = (root: string) => ({ hearsay: `${root}src/index.ts`, 'hearsay/gossip': `${root}src/gossip.ts` });
+
 const OPTIONS = {
   tsconfig: `${ROOT}config/tsconfig.browser.json`,
-  alias: { hearsay: `${ROOT}src/index.ts` },
+  alias: entriesIn(ROOT),
   bundle: true,
   format: 'esm',
   write: false,
   logLevel: 'silent',
 } as const;
 
-/** A script for a browser. It can import `hearsay`. @param root has the sources, and ends with a slash */
+/** A script for a browser. It can import both entry points. @param root has the sources, and ends with a slash */
 export async function bundle(source: string, root: string = ROOT): Promise<string> {
-  const sources = { tsconfig: `${root}config/tsconfig.browser.json`, alias: { hearsay: `${root}src/index.ts` } };
+  const sources = { tsconfig: `${root}config/tsconfig.browser.json`, alias: entriesIn(root) };
   const stdin = { contents: source, resolveDir: root };
   const { outputFiles } = await build({ ...OPTIONS, ...sources, stdin, nodePaths: [`${ROOT}node_modules`] });
   return outputFiles[0]!.text;

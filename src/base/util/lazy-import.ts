@@ -1,5 +1,5 @@
 /** Lazy loading of code-splitting chunks, with retry and prefetch. */
-import { expectFileDescriptors, isCodeLocal, prefetch } from '#platform';
+import { expectFileDescriptors, isCodeLocal } from '#platform';
 
 /** A page's call that has waited this long for its code gets a warning (our choice). */
 const PATIENCE_MS = 10_000;
@@ -17,7 +17,6 @@ export function lazily<Code>(load: () => Promise<Code>): () => Promise<Code> {
   let loading: Promise<Code> | undefined;
   const begin = async (): Promise<Code> => {
     expectFileDescriptors();
-    prefetch(loadAll);
     return load();
   };
   const part = (): Promise<Code> =>

@@ -1,8 +1,8 @@
 /** Starts a node of any class, from its options. */
-import { nextTurn } from '#platform';
-import { systemClock, type Clock } from '../../base/clock.ts';
+import { isCodeLocal, nextTurn, prefetch } from '#platform';
+import { processClock, systemClock, type Clock } from '../../base/clock.ts';
 import { ConfirmedClock } from '../../base/confirmed-clock.ts';
-import { lazily } from '../../base/util/lazy-import.ts';
+import { lazily, loadAll } from '../../base/util/lazy-import.ts';
 import { NodeEvents } from '../../network/peers/node-events.ts';
 import { enterNetwork } from '../../store/network-record.ts';
 import type { CheckedOptions } from '../options/check-options.ts';
@@ -12,6 +12,7 @@ import type { InjectedDependencies } from './injected-dependencies.ts';
 import type { Logger } from './logger.ts';
 import type { NodeCore } from './node-core.ts';
 import { openStorage, type Prepare } from './open-storage.ts';
+import { planPrefetch } from './prefetch-plan.ts';
 
 const loadLogging = /* @__PURE__ */ lazily(() => import('./logger.ts'));
 
@@ -43,6 +44,7 @@ export async function startCore<Node extends NodeCore<ExtensionsPart>, Options e
       logApp,
     });
     await node.start();
+    if (!isCodeLocal) prefetchLater(node, events);
     // Emit the start's warnings in the next turn, so that the caller of `createNode` can subscribe first.
     nextTurn(() => {
       reportDamage((error) => events.emit({ type: 'damaged', error }));
@@ -52,6 +54,12 @@ export async function startCore<Node extends NodeCore<ExtensionsPart>, Options e
     await (node ?? store).close();
     throw error;
   }
+}
+
+function prefetchLater(node: NodeCore<ExtensionsPart>, events: NodeEvents): void {
+  const isReady = (): boolean =>
+    events.total('link-up') + events.total('dial-failed') > 0 && node.metrics().apps.length > 0;
+  planPrefetch(processClock, isReady, () => prefetch(loadAll));
 }
 
 async function startLogging(logger: Logger, clock: Clock, events: NodeEvents): Promise<NodeSetup['logApp']> {
