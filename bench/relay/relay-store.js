@@ -25,7 +25,7 @@ import { built } from '../lib/built.js';
 
 const { systemClock } = await built('base/clock');
 const { nodeLimits } = await built('base/limits');
-const { EmbeddedDatabase } = await built('store/keeper/embedded-database');
+const { EmbeddedDatabase } = await built('extensions/keepers/server/open/storage/embedded-database');
 const { pagesOf, under } = await built('store/keeper/keeper-database');
 const { openStore } = await built('store/open-store');
 const { PURGE_DELAY_MS } = await built('store/purge/purger');

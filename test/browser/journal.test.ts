@@ -1,7 +1,7 @@
 /** The journal in IndexedDB keeps a closed app's unsent lines through truncations, and counts those that do not fit. */
 import { expect, test } from '@jest/globals';
 import { createNode } from '../../src/index.ts';
-import { newDir } from '../store/keeper/embedded.ts';
+import { newDir } from '../extensions/keepers/server/open/storage/embedded.ts';
 import { next } from '../support/nodes.ts';
 import { findChromium, openBrowser } from './chromium.ts';
 import { talk, type page as inPage } from './page.ts';

@@ -12,7 +12,7 @@ import { OUTBOX_RECORDS } from '../../src/extensions/outbox/saved/outbox-records
 import type { AppRecord } from '../../src/extensions/outbox/saved/outbox-records.ts';
 import { readRecords } from '../../src/runtime/host/state/saved-records.ts';
 import { SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from '../../src/store/database/key-layout.ts';
-import { openEmbedded } from '../store/keeper/embedded.ts';
+import { openEmbedded } from '../extensions/keepers/server/open/storage/embedded.ts';
 import { openFixture, stored } from './open-fixture.ts';
 
 /** Ann's database. A key has its names in UTF-16. */

@@ -12,9 +12,9 @@ import type { StoredMailboxItem } from '../../src/extensions/keepers/server/mail
 import { FILE_CHAIN } from '../../src/extensions/keepers/wire.ts';
 import type { PeerId } from '../../src/index.ts';
 import { textOf, under } from '../../src/store/keeper/keeper-database.ts';
-import { entriesUnder } from '../store/keeper/compliance.ts';
+import { entriesUnder } from '../extensions/keepers/server/open/storage/compliance.ts';
 import { expectExactBooks } from '../extensions/keepers/server/open/harness.ts';
-import { openEmbedded } from '../store/keeper/embedded.ts';
+import { openEmbedded } from '../extensions/keepers/server/open/storage/embedded.ts';
 import { openFixture, releasesOf } from './open-fixture.ts';
 import { expectServed } from './relays.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { isPersonName } from '../../src/marks/name-validation.ts';
-import { v1NameOf } from '../../src/marks/v1-name.ts';
+import { v1NameOf } from '../../src/extensions/groups/membership/v1/v1-name.ts';
 import { character } from '../support/character.ts';
 
 /** The rule of the first version. Its answer depends on the engine's Unicode tables. */

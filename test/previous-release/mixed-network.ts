@@ -10,7 +10,7 @@ import * as index from '../../src/index.ts';
 import * as yjs from '../../src/integrations/yjs/index.ts';
 import { kindOf } from '../../src/node/problems/event-kinds.ts';
 import { VirtualTime } from '../../src/tools/sim/apps/virtual-time.ts';
-import { newDir } from '../store/keeper/embedded.ts';
+import { newDir } from '../extensions/keepers/server/open/storage/embedded.ts';
 import { preload, PREVIOUS, versionOf } from '../support/version.ts';
 import { untilIdle } from './disk-work.ts';
 

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
 import { closedLater } from '../extensions/keepers/server/open/earlier-clients.ts';
-import { newDir } from '../store/keeper/embedded.ts';
+import { newDir } from '../extensions/keepers/server/open/storage/embedded.ts';
 import { PREVIOUS, versionOf } from '../support/version.ts';
 
 function membersOf(object: object | null): string[] {

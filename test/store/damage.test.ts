@@ -8,7 +8,7 @@ import { Level } from 'level';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { put, VIEW } from '../../src/store/database/abstract-level-operations.ts';
 import type { Rescue } from '../../src/store/database/corruption-report.ts';
-import { inspectStore } from '../../src/store/database/database-statistics.ts';
+import { inspectStore } from '../../src/tools/cli/commands/database-statistics.ts';
 import { agentKey, AgentPart, valueKey } from '../../src/store/database/key-layout.ts';
 import { keeperKey, writeBatch } from '../../src/store/keeper/direct-access.ts';
 import { openStore } from '../../src/store/open-store.ts';

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
-import { newDir } from '../store/keeper/embedded.ts';
+import { newDir } from '../extensions/keepers/server/open/storage/embedded.ts';
 import { befriend, next } from '../support/nodes.ts';
 import { once } from '../support/once.ts';
 import { pause, until } from '../support/until.ts';

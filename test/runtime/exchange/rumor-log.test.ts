@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import { OutboxCursor } from '../../../src/runtime/exchange/outbox-cursor.ts';
+import { OutboxCursor } from '../../../src/extensions/outbox/core/outbox-cursor.ts';
 import { apart, idOf, settle, TestPeer } from './support/pair.ts';
 
 test('a rumor that is copied forward keeps its number and its time across a restart', () => {

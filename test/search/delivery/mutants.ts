@@ -261,7 +261,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'envelope-ignores-readers': {
     fault: 'An envelope brings a line for one friend to all who read the outbox.',
-    changes: [['runtime/exchange/outbox-cursor.ts', 'peers.reachFor(id, slot)', 'log.rumors.widestReach(slot)']],
+    changes: [['extensions/outbox/core/outbox-cursor.ts', 'peers.reachFor(id, slot)', 'log.rumors.widestReach(slot)']],
   },
   'answer-ignores-readers': {
     fault: 'A message that `onWatch` returns goes to every subscriber, whatever its audience.',

@@ -8,7 +8,7 @@ const VIEW = 'extensions/outbox/apps/app-view.ts';
 const READER = 'extensions/outbox/reading/outbox-reader.ts';
 const INTAKE = 'extensions/outbox/reading/rumor-intake.ts';
 const WRITER = 'extensions/outbox/writing/app-writer.ts';
-const CURSOR = 'runtime/exchange/outbox-cursor.ts';
+const CURSOR = 'extensions/outbox/core/outbox-cursor.ts';
 
 export const OUTBOX_MUTANTS: Readonly<Record<string, Mutant>> = {
   'take-back-is-final': {

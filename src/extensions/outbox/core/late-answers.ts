@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { groupBy } from '../../../base/util/group-by.ts';
-import type { TakenRumor } from '../../../runtime/exchange/outbox-cursor.ts';
+import type { TakenRumor } from './outbox-cursor.ts';
 import type { RumorEntry } from '../format/entries.ts';
 import { hexOf } from './read-position.ts';
 

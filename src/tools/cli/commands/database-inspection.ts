@@ -24,7 +24,7 @@ export function addStore(program: Command, terminal: Terminal): void {
     .description('print the schema, counts, sizes and any damage as JSON, even while the node is running')
     .addOption(homeDirOption())
     .action(async ({ dir }: CommonOptions) => {
-      const { inspectStore } = await import('../../../store/database/database-statistics.ts');
+      const { inspectStore } = await import('./database-statistics.ts');
       line(terminal, plainJson(await inspectStore(dir), 2));
     });
 

@@ -5,7 +5,7 @@ import { expect, type HearsayError } from '../../../base/errors.ts';
 import type { App } from '../../../node/api/app-types.ts';
 import { PAGE, type PageAddress } from '../../../extensions/control/controlled-node.ts';
 import type { HearsayNode } from '../../../full/hearsay-node.ts';
-import { gossiper } from '../../../node/topics/gossiper.ts';
+import { gossiper } from '../../gossiper.ts';
 import { SavedGossipMessages } from '../saved-gossip-messages.ts';
 import { pageFiles } from './static-files.ts';
 import type { ShownApp } from '../gossip-app-observer.ts';

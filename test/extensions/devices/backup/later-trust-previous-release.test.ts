@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import * as today from '../../../../src/index.ts';
 import { closedLater, relayOptions } from '../../keepers/server/open/earlier-clients.ts';
-import { newDir } from '../../../store/keeper/embedded.ts';
+import { newDir } from '../../keepers/server/open/storage/embedded.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { preload, PREVIOUS, versionOf } from '../../../support/version.ts';
 import { schemas } from '../../items/lenders.ts';

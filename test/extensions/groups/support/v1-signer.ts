@@ -7,7 +7,7 @@ import {
   type V1Removal,
   type V1Statement,
 } from '../../../../src/extensions/groups/membership/v1/v1-roster.ts';
-import { v1NameOf } from '../../../../src/marks/v1-name.ts';
+import { v1NameOf } from '../../../../src/extensions/groups/membership/v1/v1-name.ts';
 
 /** What the logs of all versions can do. */
 export type SigningLog = Pick<

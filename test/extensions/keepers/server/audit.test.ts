@@ -6,7 +6,7 @@ import { KeeperStores, type KeeperOutcome } from '../../../../src/extensions/kee
 import { DAY_MS } from '../../../../src/extensions/keepers/server/store-rules.ts';
 import { FILE_CHAIN } from '../../../../src/extensions/keepers/wire.ts';
 import { requestAudits } from '../../../../src/store/keeper/due-audits.ts';
-import { openEmbedded } from '../../../store/keeper/embedded.ts';
+import { openEmbedded } from './open/storage/embedded.ts';
 import { CHAIN, FRIEND, itemNumber, STORE } from './fixtures/items.ts';
 
 function put(stores: KeeperStores, chain: string, number: number, nowMs = 0): KeeperOutcome {

@@ -7,7 +7,7 @@ import { startWith } from 'rxjs';
 import { freePort } from '../../../../bench/lib/free-port.js';
 import { createNode, type Group, type HearsayNode, type NodeOptions } from '../../../../src/index.ts';
 import { runList } from '../../../node/status/lists.ts';
-import { newDir } from '../../../store/keeper/embedded.ts';
+import { newDir } from './open/storage/embedded.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 
 const COUNT = 30;

@@ -4,7 +4,7 @@ import { MAX_MUTED, PUSH_REGISTER } from '../../../../src/extensions/keepers/pus
 import { outboxRequestIn, pushRequestIn, requestDataIn } from '../../../../src/extensions/keepers/server/requests.ts';
 import { PUT } from '../../../../src/extensions/keepers/wire.ts';
 import { decodedHeapBytes, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
-import { openEmbedded } from '../../../store/keeper/embedded.ts';
+import { openEmbedded } from './open/storage/embedded.ts';
 import { ANN, Instance } from './open/harness.ts';
 
 const NONE = new Uint8Array(0);

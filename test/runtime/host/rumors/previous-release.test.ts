@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import * as today from '../../../../src/index.ts';
 import { closedLater } from '../../../extensions/keepers/server/open/earlier-clients.ts';
-import { newDir } from '../../../store/keeper/embedded.ts';
+import { newDir } from '../../../extensions/keepers/server/open/storage/embedded.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { PREVIOUS, versionOf } from '../../../support/version.ts';
 

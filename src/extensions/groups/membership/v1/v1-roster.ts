@@ -10,7 +10,7 @@
  */
 import { assert } from '../../../../base/errors.ts';
 import type { PeerId } from '../../../../base/ids.ts';
-import { v1NameOf } from '../../../../marks/v1-name.ts';
+import { v1NameOf } from './v1-name.ts';
 import type { Member } from '../membership-log.ts';
 
 export type V1Statement =

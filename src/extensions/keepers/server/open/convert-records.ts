@@ -4,7 +4,7 @@
  */
 import { dataIn } from '../../../../marks/payload-cbor-codec.ts';
 import { pagesOf, under, type Entry, type KeeperDatabase } from '../../../../store/keeper/keeper-database.ts';
-import { RetiredValues } from '../../../../store/keeper/retired-values.ts';
+import { RetiredValues } from './storage/retired-values.ts';
 import type { Store } from '../../../../store/store.ts';
 import { KEPT, positionIn, type SavedChain, type SavedKeeperStore } from '../keeper-stores.ts';
 import type { StoredMailboxItem } from '../mailboxes.ts';

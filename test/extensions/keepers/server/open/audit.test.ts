@@ -5,8 +5,8 @@ import { itemKey, mailboxPath, storePath } from '../../../../../src/extensions/k
 import { FILE_CHAIN, type KeeperStoreState } from '../../../../../src/extensions/keepers/wire.ts';
 import { auditIfDue, requestAudits } from '../../../../../src/store/keeper/due-audits.ts';
 import { only, under } from '../../../../../src/store/keeper/keeper-database.ts';
-import { ALWAYS, entriesUnder } from '../../../../store/keeper/compliance.ts';
-import { newDir, openEmbedded } from '../../../../store/keeper/embedded.ts';
+import { ALWAYS, entriesUnder } from './storage/compliance.ts';
+import { newDir, openEmbedded } from './storage/embedded.ts';
 import { CHAIN } from '../fixtures/items.ts';
 import { ANN, BOB, expectExactBooks, Instance, NONE, storeOf } from './harness.ts';
 

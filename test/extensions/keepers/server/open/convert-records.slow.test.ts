@@ -9,8 +9,8 @@ import { KeeperStores, type KeeperOutcome } from '../../../../../src/extensions/
 import { MAILBOX_LIMITS, Mailboxes } from '../../../../../src/extensions/keepers/server/mailboxes.ts';
 import { convertRecords } from '../../../../../src/extensions/keepers/server/open/convert-records.ts';
 import { PURGE_DELAY_MS } from '../../../../../src/store/purge/purger.ts';
-import { entriesUnder } from '../../../../store/keeper/compliance.ts';
-import { newDir, openEmbedded } from '../../../../store/keeper/embedded.ts';
+import { entriesUnder } from './storage/compliance.ts';
+import { newDir, openEmbedded } from './storage/embedded.ts';
 import { spawnFixture } from '../../../../support/child.ts';
 import { CHAIN } from '../fixtures/items.ts';
 import { ANN, BOB, expectExactBooks, Instance, peer, storeOf } from './harness.ts';

@@ -9,8 +9,8 @@ import { FILE_CHAIN, type Put } from '../../../../../src/extensions/keepers/wire
 import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';
 import { Subscriber } from '../../../../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
 import { countIn, type KeeperDatabase } from '../../../../../src/store/keeper/keeper-database.ts';
-import { entriesUnder } from '../../../../store/keeper/compliance.ts';
-import { viewOf } from '../../../../store/keeper/embedded.ts';
+import { entriesUnder } from './storage/compliance.ts';
+import { viewOf } from './storage/embedded.ts';
 import { ManualClock, SetClock } from '../../../../support/clock.ts';
 import { CHAIN } from '../fixtures/items.ts';
 import { turn, until } from '../../../../support/until.ts';

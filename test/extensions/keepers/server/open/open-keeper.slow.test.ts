@@ -1,4 +1,4 @@
-import { createEmbedded } from '../../../../store/keeper/embedded.ts';
+import { createEmbedded } from './storage/embedded.ts';
 import { openKeeperSuite } from './suite.ts';
 
 openKeeperSuite(createEmbedded);

@@ -1,6 +1,6 @@
 import { describe, test } from '@jest/globals';
 import { createNode } from '../../../../../src/index.ts';
-import { createEmbedded } from '../../../../store/keeper/embedded.ts';
+import { createEmbedded } from './storage/embedded.ts';
 import { PREVIOUS, versionOf } from '../../../../support/version.ts';
 import { closedLater, previousClientsSuite, relayOptions, Trio } from './earlier-clients.ts';
 

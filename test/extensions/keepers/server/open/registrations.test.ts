@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { registered } from '../../../../../src/extensions/keepers/server/open/push/push-rules.ts';
 import { Registrations } from '../../../../../src/extensions/keepers/server/open/push/registrations.ts';
-import { openEmbedded } from '../../../../store/keeper/embedded.ts';
+import { openEmbedded } from './storage/embedded.ts';
 import { targetOf } from './fake-push.ts';
 
 test('a rule that changes no registration costs the relay no write and no purge', async () => {

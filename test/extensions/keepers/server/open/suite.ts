@@ -7,8 +7,8 @@ import { claim } from '../../../../../src/extensions/keepers/server/open/header.
 import { nonceOf } from '../../../../../src/extensions/keepers/server/redaction-proof.ts';
 import { FILE_CHAIN, type KeeperStoreState } from '../../../../../src/extensions/keepers/wire.ts';
 import { bytesOf, textOf, under, type KeeperDatabase } from '../../../../../src/store/keeper/keeper-database.ts';
-import { ALWAYS, entriesUnder, type CreateDatabase } from '../../../../store/keeper/compliance.ts';
-import { openEmbedded, viewOf } from '../../../../store/keeper/embedded.ts';
+import { ALWAYS, entriesUnder, type CreateDatabase } from './storage/compliance.ts';
+import { openEmbedded, viewOf } from './storage/embedded.ts';
 import { CHAIN } from '../fixtures/items.ts';
 import { until } from '../../../../support/until.ts';
 import { ANN, BOB, expectExactBooks, FLOOD, Instance, ITEM, NONE, peer, SIZES, storeOf } from './harness.ts';

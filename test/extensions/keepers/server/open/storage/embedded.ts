@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from '@jest/globals';
-import { nodeLimits } from '../../../src/base/limits.ts';
-import type { StoreLocation } from '../../../src/store/database/open-database.ts';
-import { EmbeddedDatabase } from '../../../src/store/keeper/embedded-database.ts';
-import type { KeeperDatabase } from '../../../src/store/keeper/keeper-database.ts';
-import { openStore, type StoreOptions } from '../../../src/store/open-store.ts';
-import { ManualClock } from '../../support/clock.ts';
+import { nodeLimits } from '../../../../../../src/base/limits.ts';
+import type { StoreLocation } from '../../../../../../src/store/database/open-database.ts';
+import { EmbeddedDatabase } from '../../../../../../src/extensions/keepers/server/open/storage/embedded-database.ts';
+import type { KeeperDatabase } from '../../../../../../src/store/keeper/keeper-database.ts';
+import { openStore, type StoreOptions } from '../../../../../../src/store/open-store.ts';
+import { ManualClock } from '../../../../../support/clock.ts';
 
 const endings: (() => unknown)[] = [];
 afterAll(async () => {

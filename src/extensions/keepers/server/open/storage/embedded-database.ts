@@ -2,12 +2,24 @@
  * The storage of a keeper for anybody inside its node's own database, in a key range that no start reads. Commits that
  * arrive during a write share the next one. They bypass the journal, so a purge has only LevelDB's files to clean.
  */
-import type { Clock } from '../../base/clock.ts';
-import { HearsayError } from '../../base/errors.ts';
-import { KeyedMutex } from '../../base/util/keyed-mutex.ts';
-import { readsSynchronously } from '../cold-values.ts';
-import { checkedValue, put, storeError, VIEW, type Operation } from '../database/abstract-level-operations.ts';
-import { keeperKey, keeperName, readPage, writeBatch, type DirectAccess } from './direct-access.ts';
+import type { Clock } from '../../../../../base/clock.ts';
+import { HearsayError } from '../../../../../base/errors.ts';
+import { KeyedMutex } from '../../../../../base/util/keyed-mutex.ts';
+import { readsSynchronously } from '../../../../../store/cold-values.ts';
+import {
+  checkedValue,
+  put,
+  storeError,
+  VIEW,
+  type Operation,
+} from '../../../../../store/database/abstract-level-operations.ts';
+import {
+  keeperKey,
+  keeperName,
+  readPage,
+  writeBatch,
+  type DirectAccess,
+} from '../../../../../store/keeper/direct-access.ts';
 import {
   bytesOf,
   countIn,
@@ -16,7 +28,7 @@ import {
   type Entry,
   type KeeperDatabase,
   type KeyRange,
-} from './keeper-database.ts';
+} from '../../../../../store/keeper/keeper-database.ts';
 import { purgeRequest, RangePurger } from './range-purger.ts';
 
 type Value = Uint8Array | undefined;

@@ -1,9 +1,9 @@
 /** Tests the agent of `hearsay up` in a small host. */
 import { expect, test } from '@jest/globals';
-import { gossiper } from '../../../src/node/topics/gossiper.ts';
-import { RUMORS_PATH } from '../../../src/marks/reserved-paths.ts';
-import { BOB } from '../../wrapper/core/names.ts';
-import { TestHost } from '../../wrapper/test-host.ts';
+import { gossiper } from '../../src/tools/gossiper.ts';
+import { RUMORS_PATH } from '../../src/marks/reserved-paths.ts';
+import { BOB } from '../wrapper/core/names.ts';
+import { TestHost } from '../wrapper/test-host.ts';
 
 test('the same line twice is two messages, and each listener is counted', async () => {
   let listeners = 0;

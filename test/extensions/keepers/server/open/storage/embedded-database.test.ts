@@ -3,11 +3,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { VIEW } from '../../../src/store/database/abstract-level-operations.ts';
-import { compactable, KEYS } from '../../../src/store/database/disk-space-reclaimer.ts';
-import { keeperKey } from '../../../src/store/keeper/direct-access.ts';
-import { bytesOf, textOf, under } from '../../../src/store/keeper/keeper-database.ts';
-import { PURGE_DELAY_MS } from '../../../src/store/purge/purger.ts';
+import { VIEW } from '../../../../../../src/store/database/abstract-level-operations.ts';
+import { compactable, KEYS } from '../../../../../../src/store/database/disk-space-reclaimer.ts';
+import { keeperKey } from '../../../../../../src/store/keeper/direct-access.ts';
+import { bytesOf, textOf, under } from '../../../../../../src/store/keeper/keeper-database.ts';
+import { PURGE_DELAY_MS } from '../../../../../../src/store/purge/purger.ts';
 import { ALWAYS, databaseCompliance, entriesUnder } from './compliance.ts';
 import { createEmbedded, newDir, openEmbedded } from './embedded.ts';
 

@@ -5,15 +5,30 @@
 import { copyFile, mkdtemp, readdir, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HearsayError } from '../../base/errors.ts';
-import { JOURNAL_PREFIX } from '../journal/segment-files.ts';
-import { ID_RECORD_BYTES } from '../seen/id-record.ts';
-import { DATABASE_FOLDER, damage, isDamage, storeError, VIEW, type Database } from './abstract-level-operations.ts';
-import { agentOf, BUCKET_MS, hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_KEY } from './key-layout.ts';
-import { verifyFiles } from './leveldb-files.ts';
-import { loadLevel } from './leveldb-module-loader.ts';
-import { withoutChecksum } from './checksum.ts';
-import { rm } from '../../base/util/retry-while-held.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import { JOURNAL_PREFIX } from '../../../store/journal/segment-files.ts';
+import { ID_RECORD_BYTES } from '../../../store/seen/id-record.ts';
+import {
+  DATABASE_FOLDER,
+  damage,
+  isDamage,
+  storeError,
+  VIEW,
+  type Database,
+} from '../../../store/database/abstract-level-operations.ts';
+import {
+  agentOf,
+  BUCKET_MS,
+  hasChecksum,
+  kindOf,
+  LAST_KEY,
+  logPosition,
+  SCHEMA_KEY,
+} from '../../../store/database/key-layout.ts';
+import { verifyFiles } from '../../../store/database/leveldb-files.ts';
+import { loadLevel } from '../../../store/database/leveldb-module-loader.ts';
+import { withoutChecksum } from '../../../store/database/checksum.ts';
+import { rm } from '../../../base/util/retry-while-held.ts';
 
 /** Statistics of a database. The sizes of entries count keys and values, before LevelDB compresses them. */
 export interface Inspection {

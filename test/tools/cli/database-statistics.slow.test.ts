@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { nodeLimits } from '../../../src/base/limits.ts';
-import { inspectStore } from '../../../src/store/database/database-statistics.ts';
+import { inspectStore } from '../../../src/tools/cli/commands/database-statistics.ts';
 import { BUCKET_MS } from '../../../src/store/database/key-layout.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import { importSeen } from '../../../src/store/seen/seen-export-import.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { run as command } from '../../tools/cli/command.ts';
-import { AGENT, commit, event, idOf, replayed } from '../fixtures/events.ts';
+import { run as command } from './command.ts';
+import { AGENT, commit, event, idOf, replayed } from '../../store/fixtures/events.ts';
 
 const NOW = BUCKET_MS * 80_000;
 let dir: string;

@@ -2,11 +2,11 @@
  * The outbox's cursor in the log. The outbox is one more durable peer, so the log retains rumors for it, saves
  * its position, and rewinds it for a longer reach or the end of a delay. Sans-I/O.
  */
-import type { Exchange, RelayTerms } from './exchange.ts';
-import type { Peer } from './peer.ts';
-import { HEAD_BYTES } from './rumor-frame-format.ts';
-import { Forwarding } from './rumor-table.ts';
-import { OUTBOX } from './peer-table.ts';
+import type { Exchange, RelayTerms } from '../../../runtime/exchange/exchange.ts';
+import type { Peer } from '../../../runtime/exchange/peer.ts';
+import { HEAD_BYTES } from '../../../runtime/exchange/rumor-frame-format.ts';
+import { Forwarding } from '../../../runtime/exchange/rumor-table.ts';
+import { OUTBOX } from '../../../runtime/exchange/peer-table.ts';
 
 /** A rumor on its way into the outbox. */
 export interface TakenRumor {

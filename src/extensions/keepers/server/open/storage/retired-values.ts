@@ -1,11 +1,11 @@
 /** Reads and deletes, page by page, the saved values of an agent that no longer runs. They need not fit in RAM. */
-import { put, type Operation } from '../database/abstract-level-operations.ts';
-import { compactable, KEYS } from '../database/disk-space-reclaimer.ts';
-import { agentKey, agentPart, AgentPart, isKeyOf } from '../database/key-layout.ts';
-import { nameOf } from '../journal/write-behind.ts';
-import type { Store } from '../store.ts';
-import { notWritable, readPage, writeBatch } from './direct-access.ts';
-import type { Entry, KeyRange } from './keeper-database.ts';
+import { put, type Operation } from '../../../../../store/database/abstract-level-operations.ts';
+import { compactable, KEYS } from '../../../../../store/database/disk-space-reclaimer.ts';
+import { agentKey, agentPart, AgentPart, isKeyOf } from '../../../../../store/database/key-layout.ts';
+import { nameOf } from '../../../../../store/journal/write-behind.ts';
+import type { Store } from '../../../../../store/store.ts';
+import { notWritable, readPage, writeBatch } from '../../../../../store/keeper/direct-access.ts';
+import type { Entry, KeyRange } from '../../../../../store/keeper/keeper-database.ts';
 
 /** Outlasts all other values, so that a start after a crash finds that their purge has yet to be requested. */
 const LAST_VALUE = 'retired';

@@ -2,15 +2,22 @@
  * Physical erasure for the embedded storage of a keeper: LevelDB compacts only the key ranges that commits have named.
  * Each request stays in the database until it is done, so a stop, a crash or a full disk only delays it.
  */
-import type { Clock } from '../../base/clock.ts';
-import { TokenBucket } from '../../base/util/token-bucket.ts';
-import { put } from '../database/abstract-level-operations.ts';
-import { compactable, KEYS, type CompactableDatabase } from '../database/disk-space-reclaimer.ts';
-import { LAST_KEY } from '../database/key-layout.ts';
-import { awaitIterators } from '../purge/force-leveldb-compaction.ts';
-import { PURGE_BURST, PURGE_DELAY_MS, PURGE_INTERVAL_MS } from '../purge/purger.ts';
-import { keeperKey, writeBatch, type DirectAccess } from './direct-access.ts';
-import { only, pagesOf, under, type Entry, type KeeperDatabase, type KeyRange } from './keeper-database.ts';
+import type { Clock } from '../../../../../base/clock.ts';
+import { TokenBucket } from '../../../../../base/util/token-bucket.ts';
+import { put } from '../../../../../store/database/abstract-level-operations.ts';
+import { compactable, KEYS, type CompactableDatabase } from '../../../../../store/database/disk-space-reclaimer.ts';
+import { LAST_KEY } from '../../../../../store/database/key-layout.ts';
+import { awaitIterators } from '../../../../../store/purge/force-leveldb-compaction.ts';
+import { PURGE_BURST, PURGE_DELAY_MS, PURGE_INTERVAL_MS } from '../../../../../store/purge/purger.ts';
+import { keeperKey, writeBatch, type DirectAccess } from '../../../../../store/keeper/direct-access.ts';
+import {
+  only,
+  pagesOf,
+  under,
+  type Entry,
+  type KeeperDatabase,
+  type KeyRange,
+} from '../../../../../store/keeper/keeper-database.ts';
 
 /** No key of a caller has a tilde. */
 const REQUESTS = '~purge,';

@@ -3,12 +3,12 @@
  * topic, which apps can join with `node.join`.
  */
 import { Buffer } from '#platform';
-import { refuse, type Agent } from '../../base/agent.ts';
-import type { Heard } from '../../marks/define-marks.ts';
-import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
-import { withNonce, contentOf, invent, topicMarks, type TopicMarks } from './topic-message-format.ts';
-import type { GossipConfig } from '../../wrapper/config.ts';
-import { withGossip, type GossipAgent } from '../../wrapper/with-gossip.ts';
+import { refuse, type Agent } from '../base/agent.ts';
+import type { Heard } from '../marks/define-marks.ts';
+import { SOURCE_PATH } from '../marks/reserved-paths.ts';
+import { withNonce, contentOf, invent, topicMarks, type TopicMarks } from '../node/topics/topic-message-format.ts';
+import type { GossipConfig } from '../wrapper/config.ts';
+import { withGossip, type GossipAgent } from '../wrapper/with-gossip.ts';
 
 /**
  * Creates the agent that `hearsay up` runs. `app.poke('say', text)` publishes a line of text in its topic.

@@ -12,7 +12,7 @@ import {
   type Commit,
   type Entry,
   type KeeperDatabase,
-} from '../../../src/store/keeper/keeper-database.ts';
+} from '../../../../../../src/store/keeper/keeper-database.ts';
 
 /** Makes an empty database. @returns a function that connects one more instance */
 export type CreateDatabase = () => Promise<() => Promise<KeeperDatabase>>;

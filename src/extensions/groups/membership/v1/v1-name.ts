@@ -2,7 +2,7 @@
  * Reduces display names to the characters of a `profile` under group protocol v1, which has no recent characters and no
  * zero-width joiners. A signed full name counts only if it reduces to that one. The result is the same on every engine.
  */
-import { partitionPoint } from '../base/util/partition-point.ts';
+import { partitionPoint } from '../../../../base/util/partition-point.ts';
 
 /**
  * The visible characters of Unicode 10, which predates every JavaScript engine that runs hearsay. Each range is a pair
