@@ -29,9 +29,9 @@ jobs:
           grep --quiet "^## $version - " CHANGELOG.md || { echo "::error::CHANGELOG.md lacks $version."; exit 1; }
       - run: npm ci
       - run: npm run check
-      - run: PHASE=default npm run test:core
-      - run: PHASE=simulations npm run test:core
-      - run: PHASE=real-time npm run test:core
+      - run: PHASE=default npm run test:core:all
+      - run: PHASE=simulations npm run test:core:all
+      - run: PHASE=real-time npm run test:core:all
       - run: PART=rest npm test
       - run: npm run pack:check
       # npm refuses provenance unless the package names the repository that built it.

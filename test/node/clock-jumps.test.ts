@@ -1,7 +1,7 @@
 /** Sets a node's clock a day ahead or back while it is running. */
 import { describe, expect, test } from '@jest/globals';
 import { SetClock } from '../support/clock.ts';
-import { befriend } from '../support/nodes.ts';
+import { befriend } from '../support/core-nodes.ts';
 import { OpenTopic, type Member } from '../support/open-topic.ts';
 
 const DAY_MS = 24 * 3_600_000;

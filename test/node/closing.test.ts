@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Observable } from 'rxjs';
 import * as z from 'zod';
-import { defineMarks, fact, poke, save, withGossip, type Agent } from '../../src/index.ts';
+import { defineMarks, fact, poke, save, withGossip, type Agent } from '../../src/gossip.ts';
 import { ManualClock } from '../support/clock.ts';
-import { TestNetwork, befriend, next } from '../support/nodes.ts';
+import { TestNetwork, befriend, next } from '../support/core-nodes.ts';
 
 const marks = defineMarks({ number: z.number() });
 const numbers: Agent = {

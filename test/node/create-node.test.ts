@@ -15,8 +15,8 @@ import {
   type HearsayNode,
   type NodeEvent,
   type NodeOptions,
-} from '../../src/index.ts';
-import { next } from '../support/nodes.ts';
+} from '../../src/gossip.ts';
+import { next } from '../support/core-nodes.ts';
 
 let root = '';
 let made = 0;

@@ -1,8 +1,8 @@
 /** No message is lost between `node.run` and the next line, and none comes from a time in which it must not. */
 import { describe, expect, test } from '@jest/globals';
 import type { Observable } from 'rxjs';
-import { defineMarks, withGossip, type Agent, type HearsayNode } from '../../src/index.ts';
-import { befriend } from '../support/nodes.ts';
+import { defineMarks, withGossip, type Agent, type HearsayNode } from '../../src/gossip.ts';
+import { befriend } from '../support/core-nodes.ts';
 import { row } from '../wrapper/events/rooms.ts';
 
 const marks = defineMarks({ note: String });

@@ -14,8 +14,8 @@ import {
   type GossipApp,
   type GossipOptions,
   type HearsayNode,
-} from '../../src/index.ts';
-import { TestNetwork, befriend, next } from '../support/nodes.ts';
+} from '../../src/gossip.ts';
+import { TestNetwork, befriend, next } from '../support/core-nodes.ts';
 
 const marks = defineMarks({ line: z.string().max(100) });
 type Schemas = typeof marks extends { readonly names: readonly (infer _)[] } ? { readonly line: z.ZodString } : never;

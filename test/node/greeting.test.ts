@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, forget, save, withGossip, type Bowl, type PeerId } from '../../src/index.ts';
+import { defineMarks, forget, save, withGossip, type Bowl, type PeerId } from '../../src/gossip.ts';
 import { MAX_KNOWN_SUBSCRIBERS, noteSubscriber } from '../../src/wrapper/saved/known-subscribers.ts';
 import { SUBSCRIBER_KEYS } from '../../src/wrapper/saved/reserved-names.ts';
-import { befriend, next, TestNetwork } from '../support/nodes.ts';
+import { befriend, next, TestNetwork } from '../support/core-nodes.ts';
 
 const marks = defineMarks({ line: z.string() });
 

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
-import { defineMarks, withGossip } from '../../src/index.ts';
+import { defineMarks, withGossip } from '../../src/gossip.ts';
 import { PeerTable } from '../../src/runtime/exchange/peer-table.ts';
-import { befriend, next, TestNetwork } from '../support/nodes.ts';
+import { befriend, next, TestNetwork } from '../support/core-nodes.ts';
 
 const FRIENDS = 12;
 

@@ -10,11 +10,11 @@ import {
   type NodeEvent,
   type PeerId,
   type Rumor,
-} from '../../src/index.ts';
+} from '../../src/gossip.ts';
 import { logApp, logNode } from '../../src/node/root/logger.ts';
 import { Paper } from '../tools/cli/command.ts';
 import { ManualClock } from '../support/clock.ts';
-import { befriend, next, TestNetwork } from '../support/nodes.ts';
+import { befriend, next, TestNetwork } from '../support/core-nodes.ts';
 
 const SECRET = 'the walls have ears';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import type { OverlayOptions } from '../../src/index.ts';
-import { TestNetwork } from '../support/nodes.ts';
+import type { OverlayOptions } from '../../src/gossip.ts';
+import { TestNetwork } from '../support/core-nodes.ts';
 import { OpenTopic } from '../support/open-topic.ts';
 
 async function topicOf(count: number, overlay: OverlayOptions): Promise<OpenTopic> {

@@ -10,11 +10,11 @@ import {
   type GossipApp,
   type GossipConfig,
   type HearsayNode,
-} from '../../src/index.ts';
+} from '../../src/gossip.ts';
 import { CHECKSUM_BYTES } from '../../src/store/database/checksum.ts';
 import { LOG_END, LOG_START, logKey } from '../../src/store/database/key-layout.ts';
 import { ID_RECORD_BYTES, readId, tagAt } from '../../src/store/seen/id-record.ts';
-import { TestNetwork, befriend, next, type Remains } from '../support/nodes.ts';
+import { TestNetwork, befriend, next, type Remains } from '../support/core-nodes.ts';
 
 const marks = defineMarks({ line: z.string() });
 const lines: Agent = { onPoke: ({ data }) => marks.invent('line', data as string) };

@@ -1,8 +1,8 @@
 /** What agents can do besides: sign, hear that a neighbour left, and gossip without a trace. */
 import { expect, test } from '@jest/globals';
 import type { MemoryLevel } from 'memory-level';
-import { defineMarks, verifyAgent, withGossip, type Agent, type GossipAgent } from '../../src/index.ts';
-import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
+import { defineMarks, verifyAgent, withGossip, type Agent, type GossipAgent } from '../../src/gossip.ts';
+import { befriend, newRemains, next, TestNetwork } from '../support/core-nodes.ts';
 
 const marks = defineMarks({ text: (data) => String(data) });
 const says: Agent = { onPoke: ({ data }) => marks.invent('text', data as string) };

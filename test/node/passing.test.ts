@@ -1,9 +1,9 @@
 /** Tests passing among whole nodes, on a manual clock. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, withGossip, type Agent, type GossipApp, type HearsayNode } from '../../src/index.ts';
+import { defineMarks, withGossip, type Agent, type GossipApp, type HearsayNode } from '../../src/gossip.ts';
 import { ManualClock } from '../support/clock.ts';
-import { TestNetwork, befriend } from '../support/nodes.ts';
+import { TestNetwork, befriend } from '../support/core-nodes.ts';
 
 const marks = defineMarks({ line: z.string().max(100) });
 const lines: Agent = { onPoke: ({ data }) => marks.invent('line', data as string) };

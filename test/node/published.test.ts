@@ -4,10 +4,10 @@ import * as z from 'zod';
 import type { Report } from '../../src/base/agent.ts';
 import { topicOf } from '../../src/runtime/host/broadcast-registry.ts';
 import { Subscriber } from '../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
-import { configure, defineMarks, withGossip, type Agent, type GossipConfig } from '../../src/index.ts';
+import { configure, defineMarks, withGossip, type Agent, type GossipConfig } from '../../src/gossip.ts';
 import { RUMORS_PATH } from '../../src/marks/reserved-paths.ts';
 import { FRIEND, STRANGER, loneHost } from '../support/lone-host.ts';
-import { TestNetwork, befriend, next } from '../support/nodes.ts';
+import { TestNetwork, befriend, next } from '../support/core-nodes.ts';
 
 const marks = defineMarks({ line: z.string() });
 const lines: Agent = {

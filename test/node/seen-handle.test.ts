@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { firstValueFrom, of, take, throwError, toArray } from 'rxjs';
 import * as z from 'zod';
-import { createIdentity, createNode, defineMarks, withGossip, type Agent, type SeenEntry } from '../../src/index.ts';
+import { createIdentity, createNode, defineMarks, withGossip, type Agent, type SeenEntry } from '../../src/gossip.ts';
 
 const marks = defineMarks({ line: z.string() });
 const lines: Agent = { onPoke: ({ data }) => marks.invent('line', data as string) };

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
-import { defineMarks, withGossip } from '../../src/index.ts';
+import { defineMarks, withGossip } from '../../src/gossip.ts';
 import { AgentRumors } from '../../src/runtime/host/rumors/agent-rumors.ts';
-import { TestNetwork } from '../support/nodes.ts';
+import { TestNetwork } from '../support/core-nodes.ts';
 
 test("an app's start counts no friend's backlog", async () => {
   const metrics = jest.spyOn(AgentRumors.prototype, 'metrics', 'get');

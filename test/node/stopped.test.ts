@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { filter, firstValueFrom } from 'rxjs';
-import { createIdentity, createNode, save, type Agent } from '../../src/index.ts';
+import { createIdentity, createNode, save, type Agent } from '../../src/gossip.ts';
 
 test('an agent that cannot go on after a failure of the disk is reported, and can be run again', async () => {
   const store = new MemoryLevel<unknown, unknown>();

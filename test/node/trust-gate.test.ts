@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { NodeEvent } from '../../src/index.ts';
+import type { NodeEvent } from '../../src/gossip.ts';
 import type { NodeSetup } from '../../src/node/root/extensions-part.ts';
 import { Problems } from '../../src/node/problems/problems.ts';
 import { TrustGate } from '../../src/node/root/trust-gate.ts';

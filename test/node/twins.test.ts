@@ -1,8 +1,8 @@
 /** Two processes with one key are reported, and one process after another is not. */
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import type { HearsayNode, PeerId } from '../../src/index.ts';
-import { newRemains, type Remains } from '../support/nodes.ts';
+import type { HearsayNode, PeerId } from '../../src/gossip.ts';
+import { newRemains, type Remains } from '../support/core-nodes.ts';
 import { printed, Programs } from './problems/programs.ts';
 
 /** The same node at another address, with a copy of its disk. */

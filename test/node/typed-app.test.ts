@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineAgent, defineMarks, poke, save, withGossip, type Agent, type Sign } from '../../src/index.ts';
-import { befriend, next, TestNetwork } from '../support/nodes.ts';
+import { defineAgent, defineMarks, poke, save, withGossip, type Agent, type Sign } from '../../src/gossip.ts';
+import { befriend, next, TestNetwork } from '../support/core-nodes.ts';
 
 const marks = defineMarks({ at: z.object({ x: z.number() }) });
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { poke, type HearsayNode } from '../../src/index.ts';
-import { befriend, TestNetwork } from '../support/nodes.ts';
+import { poke, type HearsayNode } from '../../src/gossip.ts';
+import { befriend, TestNetwork } from '../support/core-nodes.ts';
 
 const namesAt = ({ pals }: HearsayNode) => pals.people().map(({ name }) => name);
 

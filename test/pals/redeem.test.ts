@@ -1,7 +1,7 @@
 /** `redeem` resolves if, and only if, the two end as friends. Whole nodes. */
 import { expect, test } from '@jest/globals';
-import type { HearsayNode, Transport } from '../../src/index.ts';
-import { befriend, next, TestNetwork } from '../support/nodes.ts';
+import type { HearsayNode, Transport } from '../../src/gossip.ts';
+import { befriend, next, TestNetwork } from '../support/core-nodes.ts';
 
 async function pair(): Promise<[HearsayNode, HearsayNode]> {
   const network = new TestNetwork();

@@ -14,8 +14,8 @@ function filesOf(script: string, choice: { readonly PART?: string } = {}): strin
     .map((path) => relative(ROOT, path).replaceAll(sep, '/'));
 }
 
-test("`npm run test:core` has the core's tests of all tiers, and `PART=rest` has each other file", () => {
-  const [core, rest] = [filesOf('test:core'), filesOf('test:all', { PART: 'rest' })];
+test("`npm run test:core:all` has the core's tests of all tiers, and `PART=rest` has each other file", () => {
+  const [core, rest] = [filesOf('test:core:all'), filesOf('test:all', { PART: 'rest' })];
   expect(core).toEqual(
     expect.arrayContaining([
       'test/node/trust.test.ts',
@@ -29,4 +29,10 @@ test("`npm run test:core` has the core's tests of all tiers, and `PART=rest` has
   );
   expect(core.filter((path) => /^test\/browser\/|\/(groups|items|outbox|cli\/relay)\//.test(path))).toEqual([]);
   expect([...core, ...rest].sort()).toEqual(filesOf('test:all').sort());
+});
+
+test("`npm run test:core` has the core's unit tests", () => {
+  const [quick, all] = [filesOf('test:core'), filesOf('test:core:all')];
+  expect(quick).toContain('test/wrapper/with-gossip-marks.test.ts');
+  expect(quick.filter((path) => !all.includes(path) || path.includes('.slow.'))).toEqual([]);
 });

@@ -50,5 +50,5 @@ test("the release workflow runs the same phases of the core's tests as `.ci/run`
     [...read(path).matchAll(pattern)].map(([, phase = '']) => phase);
   const inCi = phasesIn('.ci/run', /\btests core ([\w-]+)/g);
   expect(inCi).toEqual(['default', 'simulations', 'real-time']);
-  expect(phasesIn('.github/workflows/release.yml', /PHASE=([\w-]+) npm run test:core/g)).toEqual(inCi);
+  expect(phasesIn('.github/workflows/release.yml', /PHASE=([\w-]+) npm run test:core:all/g)).toEqual(inCi);
 });

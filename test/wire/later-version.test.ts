@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { sign } from 'node:crypto';
 import { firstValueFrom } from 'rxjs';
-import * as today from '../../src/index.ts';
-import type { PeerId } from '../../src/index.ts';
+import * as today from '../../src/gossip.ts';
+import type { PeerId } from '../../src/gossip.ts';
 import { message, rumor, TOPIC_BYTES, u32 } from '../hostile/client/messages.ts';
 import { decode, encode } from '../hostile/client/payload.ts';
 import { Peer, recordOf } from '../hostile/client/peer.ts';

@@ -2,8 +2,8 @@
 import { afterEach } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { map, type Observable } from 'rxjs';
-import type * as today from '../../src/index.ts';
-import type { Agent, HearsayNode } from '../../src/index.ts';
+import type * as today from '../../src/gossip.ts';
+import type { Agent, HearsayNode } from '../../src/gossip.ts';
 
 export type Library = typeof today;
 /** Someone in an app, a topic or a group. */

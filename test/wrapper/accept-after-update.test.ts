@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { defineMarks, type Agent } from '../../src/index.ts';
+import { defineMarks, type Agent } from '../../src/gossip.ts';
 import { marks, schemas, Town } from '../extensions/items/lenders.ts';
 
 test('`accept` judges each message of a backlog once, as soon as the app can read it', async () => {

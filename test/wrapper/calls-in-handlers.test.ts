@@ -1,7 +1,7 @@
 /** An agent's handler can await `publish` and `configure`, and the app's calls keep the program's order. */
 import { describe, expect, test } from '@jest/globals';
 import { concatMap } from 'rxjs';
-import { defineMarks, save, withGossip, type Agent, type Effects, type GossipApp } from '../../src/index.ts';
+import { defineMarks, save, withGossip, type Agent, type Effects, type GossipApp } from '../../src/gossip.ts';
 import type { Message } from '../../src/wrapper/intercept/operator-types.ts';
 import { named } from '../extensions/outbox/visitors.ts';
 import { NOTE, Table, type Player } from './addressed/table.ts';

@@ -1,6 +1,6 @@
 /** Equal data are one message, so the app is told if it repeats its own under a mark that does not state `repeat`. */
 import { expect, test } from '@jest/globals';
-import { defineMarks, save, type Bowl } from '../../src/index.ts';
+import { defineMarks, save, type Bowl } from '../../src/gossip.ts';
 import { circleOf } from '../node/core/circle.ts';
 
 const REPEATED = { code: 'HEARSAY_BAD_DATA', value: 'repeated' };

@@ -1,7 +1,7 @@
 /** The dials of a node whose friends can be reached only at the app's relay. */
 import { expect, test } from '@jest/globals';
 import { ManualClock } from '../../support/clock.ts';
-import { TestNetwork } from '../../support/nodes.ts';
+import { TestNetwork } from '../../support/core-nodes.ts';
 import { until } from '../../support/until.ts';
 import { afterMeeting } from './visits.ts';
 

@@ -1,6 +1,6 @@
 /** Ann and her friends, who can be reached only at the app's relay, on a network in memory. */
-import type { Transport } from '../../../src/index.ts';
-import { befriend, newRemains, type Remains, type TestNetwork, type TestOptions } from '../../support/nodes.ts';
+import type { Transport } from '../../../src/gossip.ts';
+import { befriend, newRemains, type Remains, type TestNetwork, type TestOptions } from '../../support/core-nodes.ts';
 import { until } from '../../support/until.ts';
 
 /** They have met at the relay `url`, and all have left. `dials` has the paths that Ann dials from now on. */

@@ -1,6 +1,6 @@
 /** A block covers all that Bob sends to Ann's app. */
 import { describe, expect, test } from '@jest/globals';
-import { fact, poke, watch, type Agent, type PeerId, type Sign } from '../../../src/index.ts';
+import { fact, poke, watch, type Agent, type PeerId, type Sign } from '../../../src/gossip.ts';
 import { circleOf, lines, OPEN, type Scene } from './circle.ts';
 
 /** Both run a plain agent `door`, which performs the effect that its own user pokes it with. */

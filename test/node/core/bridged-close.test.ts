@@ -1,6 +1,6 @@
 /** A node closes while its handlers pass messages on, and while facts are on their way between nodes. */
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { defineMarks, fact, watch, withGossip, type AgentEvent } from '../../../src/index.ts';
+import { defineMarks, fact, watch, withGossip, type AgentEvent } from '../../../src/gossip.ts';
 import { circleOf, lines, printed, type Scene } from './circle.ts';
 
 const marks = defineMarks({ line: String });

@@ -1,7 +1,7 @@
 /** The default of `hops`, which follows `tell`. */
 import { expect, test } from '@jest/globals';
 import { firstValueFrom } from 'rxjs';
-import { configure, withGossip } from '../../../src/index.ts';
+import { configure, withGossip } from '../../../src/gossip.ts';
 import { choicesIn } from '../../../src/marks/saved-gossip-config.ts';
 import { circleOf, type Person, type Program } from './circle.ts';
 

@@ -1,6 +1,6 @@
 /** The effects of one event are one transaction. */
 import { expect, test } from '@jest/globals';
-import { defineMarks, save, type Bowl } from '../../../src/index.ts';
+import { defineMarks, save, type Bowl } from '../../../src/gossip.ts';
 import { ACK_AT } from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import { circleOf, lines } from './circle.ts';
 

@@ -1,7 +1,7 @@
 /** An operator that keeps the order, and emits some messages at once and others later. */
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { concatMap, merge, mergeMap, of, Subject, type Observable } from 'rxjs';
-import { defineMarks, save, type Bowl } from '../../../src/index.ts';
+import { defineMarks, save, type Bowl } from '../../../src/gossip.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { circleOf, lines, printed, type Scene } from './circle.ts';
 

@@ -1,7 +1,7 @@
 /** Calls and changes of trust keep the program's order, although the program awaits none of them. */
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { bufferCount, mergeAll, pipe } from 'rxjs';
-import { configure, defineMarks, type Bowl } from '../../../src/index.ts';
+import { configure, defineMarks, type Bowl } from '../../../src/gossip.ts';
 import { circleOf, lines, OPEN, printed, type Person, type Program, type Scene } from './circle.ts';
 
 const marks = defineMarks({ line: String });

@@ -1,6 +1,6 @@
 /** Under `pass: true`, a proxy gets each message that it passes on, once. */
 import { expect, test } from '@jest/globals';
-import type { Bowl, RumorId } from '../../../src/index.ts';
+import type { Bowl, RumorId } from '../../../src/gossip.ts';
 import { circleOf, lines, type Scene } from './circle.ts';
 
 const PASSING = { pass: true, hops: 3 };

@@ -1,7 +1,7 @@
 /** What a close does with the events that are still in an app's queue. */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { map, NEVER, of, Subject } from 'rxjs';
-import { defineMarks, save, type Bowl, type Effect } from '../../../src/index.ts';
+import { defineMarks, save, type Bowl, type Effect } from '../../../src/gossip.ts';
 import { circleOf, lines, printed, type Program, type Scene } from './circle.ts';
 
 const marks = defineMarks({ line: String });

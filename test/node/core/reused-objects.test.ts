@@ -1,6 +1,6 @@
 /** An agent gives pokes and facts from one object, which its next event changes before the commit. */
 import { expect, test } from '@jest/globals';
-import { fact, poke, save, watch, type Agent, type PeerId } from '../../../src/index.ts';
+import { fact, poke, save, watch, type Agent, type PeerId } from '../../../src/gossip.ts';
 import { circleOf, type Person } from './circle.ts';
 
 test.each([

@@ -1,9 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
 import * as z from 'zod';
-import { withGossip } from '../../../src/index.ts';
+import { withGossip } from '../../../src/gossip.ts';
 import { PalsApi } from '../../../src/pals/pals-api.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
-import { TestNetwork } from '../../support/nodes.ts';
+import { TestNetwork } from '../../support/core-nodes.ts';
 
 async function listingsWith(friends: number): Promise<number> {
   const ann = await new TestNetwork().node('ann');

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { befriend } from '../../support/nodes.ts';
+import { befriend } from '../../support/core-nodes.ts';
 import { FORMS, wordsIn } from '../../extensions/replicas/layer/forms.ts';
 import { People } from './lists.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { HearsayNode, NodeOptions, Topic, TopicEvent } from '../../../src/index.ts';
-import { TestNetwork, next } from '../../support/nodes.ts';
+import type { HearsayNode, NodeOptions, Topic, TopicEvent } from '../../../src/gossip.ts';
+import { TestNetwork, next } from '../../support/core-nodes.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const hears = (topic: Topic, what: string): Promise<unknown> =>

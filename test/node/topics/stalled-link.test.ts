@@ -1,7 +1,7 @@
 /** Own messages that a stalled link has swallowed arrive at the neighbour's return, or are counted. */
 import { describe, expect, test } from '@jest/globals';
-import type { TopicEvent } from '../../../src/index.ts';
-import { next } from '../../support/nodes.ts';
+import type { TopicEvent } from '../../../src/gossip.ts';
+import { next } from '../../support/core-nodes.ts';
 import { circleOf, lines, OPEN, printed, type Circle, type Person } from '../core/circle.ts';
 
 const ELEVEN_MINUTES_MS = 660_000;

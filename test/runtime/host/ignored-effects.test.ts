@@ -1,8 +1,8 @@
 /** An effect that cannot do what its agent meant must not pass in silence. */
 import { expect, test } from '@jest/globals';
 import { concat, lastValueFrom, NEVER, of, toArray } from 'rxjs';
-import { fact, refuse, type Agent } from '../../../src/index.ts';
-import { next, TestNetwork } from '../../support/nodes.ts';
+import { fact, refuse, type Agent } from '../../../src/gossip.ts';
+import { next, TestNetwork } from '../../support/core-nodes.ts';
 
 test('a refusal from the Observable of `onWatch` ends the subscription before anything behind it', async () => {
   const onWatch: Agent['onWatch'] = () => concat(of(refuse('private'), fact([], 'note', 'secret')), NEVER);

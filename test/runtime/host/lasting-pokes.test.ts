@@ -1,14 +1,21 @@
 /** A lasting poke is saved with its event, and reaches its peer over whichever link comes next. */
 import { expect, test } from '@jest/globals';
 import { Subject } from 'rxjs';
-import { defineMarks, withGossip, type Agent, type Effect, type HearsayNode, type PeerId } from '../../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type Agent,
+  type Effect,
+  type HearsayNode,
+  type PeerId,
+} from '../../../src/gossip.ts';
 import {
   addDelivery,
   LastingPokeTable,
   MAX_BYTES_PER_PEER,
   restoredPoke,
 } from '../../../src/runtime/host/lasting/lasting-poke-table.ts';
-import { befriend, next, TestNetwork } from '../../support/nodes.ts';
+import { befriend, next, TestNetwork } from '../../support/core-nodes.ts';
 
 const marks = defineMarks({ line: String });
 const DAY_MS = 86_400_000;

@@ -1,8 +1,8 @@
 /** Messages lie in memory that is used again. Here, it is filled with rubbish as soon as it is given back. */
 import { expect, test } from '@jest/globals';
-import { defineMarks, withGossip } from '../../../src/index.ts';
+import { defineMarks, withGossip } from '../../../src/gossip.ts';
 import { isBytes } from '../../../src/base/util/is-bytes.ts';
-import { befriend, next, TestNetwork } from '../../support/nodes.ts';
+import { befriend, next, TestNetwork } from '../../support/core-nodes.ts';
 import '../../support/rubbish.ts';
 
 /** For a slab, each pool of lent buffers, and a message that is cut into frames. */

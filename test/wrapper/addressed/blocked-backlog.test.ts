@@ -1,6 +1,6 @@
 /** A block covers the messages that wait for a subscriber of `received$`. */
 import { expect, test } from '@jest/globals';
-import { defineMarks, withGossip } from '../../../src/index.ts';
+import { defineMarks, withGossip } from '../../../src/gossip.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
 import { NOTE, only, Table } from './table.ts';
 

@@ -2,9 +2,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { delayWhen, from, map, Subject } from 'rxjs';
 import * as z from 'zod';
-import { configure, defineMarks, fact, withGossip, type Agent, type PeerId } from '../../../src/index.ts';
+import { configure, defineMarks, fact, withGossip, type Agent, type PeerId } from '../../../src/gossip.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
-import { befriend } from '../../support/nodes.ts';
+import { befriend } from '../../support/core-nodes.ts';
 import { circleOf } from '../../node/core/circle.ts';
 import { FAMILY, NOTE, only, Table, type Note, type Player } from './table.ts';
 

@@ -1,7 +1,7 @@
 /** `outgoing` and `incoming` change neither a message's readers nor the effect of a block. */
 import { describe, expect, test } from '@jest/globals';
 import { bufferCount, concatMap, identity, mergeAll, pipe, Subject, zipWith, map } from 'rxjs';
-import { defineMarks, handlers, withGossip, type Agent, type PeerId } from '../../../src/index.ts';
+import { defineMarks, handlers, withGossip, type Agent, type PeerId } from '../../../src/gossip.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { MAX_WAITING } from '../../../src/wrapper/intercept/pipeline.ts';
 import { circleOf } from '../../node/core/circle.ts';

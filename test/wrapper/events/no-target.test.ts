@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { firstValueFrom, map } from 'rxjs';
 import { IDLE_MS } from '../../../src/wrapper/inbox/inbox.ts';
-import type { MarkedData } from '../../../src/index.ts';
+import type { MarkedData } from '../../../src/gossip.ts';
 import { room, row, share } from './rooms.ts';
 
 test('an app without an object talks with an emitter in both directions', async () => {

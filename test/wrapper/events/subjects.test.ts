@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { ReplaySubject, Subject } from 'rxjs';
 import * as z from 'zod';
-import { withGossip } from '../../../src/index.ts';
+import { withGossip } from '../../../src/gossip.ts';
 import { room, row, share } from './rooms.ts';
 
 async function helloTo(bus: Subject<{ mark: string; data: string }>, prepare = (): unknown => undefined) {

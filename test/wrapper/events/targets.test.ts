@@ -7,7 +7,7 @@ import eventemitter2 from 'eventemitter2';
 import { EventEmitter as EventEmitter3 } from 'eventemitter3';
 import { delayWhen, finalize, NEVER, pipe, Subject } from 'rxjs';
 import * as z from 'zod';
-import { withGossip } from '../../../src/index.ts';
+import { withGossip } from '../../../src/gossip.ts';
 import { room, row, share } from './rooms.ts';
 
 const { EventEmitter2 } = eventemitter2;

@@ -1,7 +1,7 @@
 /** An operator's output has the readers, the hop limit and the sender of one input, or is refused. */
 import { describe, expect, test } from '@jest/globals';
 import * as rx from 'rxjs';
-import { defineMarks, withGossip, type Bowl } from '../../../src/index.ts';
+import { defineMarks, withGossip, type Bowl } from '../../../src/gossip.ts';
 import type { Message } from '../../../src/wrapper/intercept/operator-types.ts';
 import { named } from '../../extensions/outbox/visitors.ts';
 import { circleOf } from '../../node/core/circle.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { concatMap, map, pipe } from 'rxjs';
-import { defineMarks, save, type Bowl } from '../../../src/index.ts';
+import { defineMarks, save, type Bowl } from '../../../src/gossip.ts';
 import type { RumorId } from '../../../src/base/ids.ts';
 import { AnswerReach } from '../../../src/wrapper/saved/answer-reach.ts';
 import { rumorId } from '../../../src/marks/rumor-format.ts';

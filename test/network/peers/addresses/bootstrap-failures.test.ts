@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Transport } from '../../../../src/transport/transport.ts';
-import { newRemains, TestNetwork } from '../../../support/nodes.ts';
+import { newRemains, TestNetwork } from '../../../support/core-nodes.ts';
 
 test('invite redials a relay that is back after an outage, although the back-off has not ended', async () => {
   const [network, relay] = [new TestNetwork(), { ...newRemains('relay'), listen: 'memory://relay' }];

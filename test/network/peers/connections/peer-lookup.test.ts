@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { readAddressRecord } from '../../../../src/network/peers/addresses/address-record.ts';
 import { HostilePeer } from '../../../support/hostile-peer.ts';
-import { TestNetwork, befriend, newRemains, next } from '../../../support/nodes.ts';
+import { TestNetwork, befriend, newRemains, next } from '../../../support/core-nodes.ts';
 
 test('two pals that both return with new addresses find each other through a third', async () => {
   const network = new TestNetwork();

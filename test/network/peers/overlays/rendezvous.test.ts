@@ -1,8 +1,8 @@
 /** Members of a topic who only know a node that is not in it. */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import type { HearsayNode } from '../../../../src/index.ts';
+import type { HearsayNode } from '../../../../src/gossip.ts';
 import { Rendezvous } from '../../../../src/network/peers/overlays/rendezvous.ts';
-import { befriend, type TestOptions } from '../../../support/nodes.ts';
+import { befriend, type TestOptions } from '../../../support/core-nodes.ts';
 import { gossiping, LINES, OpenTopic } from '../../../support/open-topic.ts';
 
 describe('members of a topic who know the same node, which is not in it', () => {

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect } from '@jest/globals';
 import { firstValueFrom, map, take, toArray } from 'rxjs';
-import * as today from '../../../../src/index.ts';
-import type { Agent, GossipApp, HearsayNode } from '../../../../src/index.ts';
+import * as today from '../../../../src/gossip.ts';
+import type { Agent, GossipApp, HearsayNode } from '../../../../src/gossip.ts';
 
 type Library = typeof today;
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { CHECKPOINT_HEAD } from '../../../../src/runtime/exchange/journal-entries.ts';
-import * as today from '../../../../src/index.ts';
+import * as today from '../../../../src/gossip.ts';
 import type { NodeLimits } from '../../../../src/base/limits.ts';
 import { loneHost, type LoneHost } from '../../../support/lone-host.ts';
 import { apart, dir, heardByBob, lines, says } from './checkpointed-friends.ts';

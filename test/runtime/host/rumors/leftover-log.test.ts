@@ -1,8 +1,8 @@
 /** Messages that wait on disk when an update sets `durable: false`. */
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { withGossip, type AgentEvent } from '../../../../src/index.ts';
-import { befriend, newRemains, TestNetwork, type Remains } from '../../../support/nodes.ts';
+import { withGossip, type AgentEvent } from '../../../../src/gossip.ts';
+import { befriend, newRemains, TestNetwork, type Remains } from '../../../support/core-nodes.ts';
 import { until } from '../../../support/until.ts';
 
 const LARGE = 'large'.padEnd(5_000);
