@@ -1,5 +1,5 @@
 /** The members that items add to an app's handle. Types only. */
-import { Observable } from 'rxjs';
+import type { Observable } from 'rxjs';
 import type { MarkInput, MarkOf, MarkSchemas } from '../../marks/define-marks.ts';
 import type { EndedItem, ItemKey, ItemOf, KeyedMarkOf, ReplyMarkOf, ReplyOf } from '../../marks/item-types.ts';
 

@@ -1,4 +1,4 @@
-/** The part of items that the `withGossip` of `hearsay` always has: it finds the keyed marks, and loads the rest on demand. */
+/** The part of items that `hearsay` always has: it finds the keyed marks, and loads the rest on demand. */
 import type { Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';

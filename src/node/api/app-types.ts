@@ -1,5 +1,5 @@
 /** The handles that `node.run` returns. Types only. */
-import { Observable } from 'rxjs';
+import type { Observable } from 'rxjs';
 import type { Agent, AgentEvent, MarkedData, Publication, Rumor } from '../../base/agent.ts';
 import type { Explanation, Trace } from '../../base/delivery-trace-types.ts';
 import type { RumorId } from '../../base/ids.ts';

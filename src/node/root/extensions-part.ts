@@ -148,3 +148,4 @@ export interface ExtensionsPart
 export interface GroupsPart extends ExtensionsPart {
   standingPokes?(): readonly StandingPoke[];
 }
+export type NodeOptions = GossipNodeOptions;

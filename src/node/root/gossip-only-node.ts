@@ -11,7 +11,7 @@ import { checkOptions } from '../options/check-options.ts';
 import type { GossipNodeOptions } from '../api/option-types.ts';
 import { EXTENSION_OPTIONS } from '../options/expect-node-options.ts';
 import { withAbsoluteDir } from '../options/with-absolute-dir.ts';
-import { DEVICE_LIST } from '../problems/event-kinds.ts';
+import { DEVICE_LIST } from '../problems/problems.ts';
 import type { CorePort, ExtensionsPart, NodeSetup } from './extensions-part.ts';
 import { GOSSIP_NODE, type GossipNode } from '../api/gossip-node.ts';
 import { NodeCore } from './node-core.ts';
