@@ -32,6 +32,11 @@ const chapterBlocks = pages
   .flatMap((page) => page.blocks);
 const chapterParts = chapterBlocks.filter(({ language }) => language === 'ts');
 const chapterPrograms = programsOf(chapterParts);
+/** The same programs, with `hearsay` in place of `hearsay/gossip` and the reverse. */
+const withOtherImport = chapterPrograms.map((program) => ({
+  ...program,
+  code: program.code.replace(/ from 'hearsay(\/gossip)?';/, (_, core) => ` from 'hearsay${core ? '' : '/gossip'}';`),
+}));
 const blocksIn = (...languages: string[]): CodeBlock[] =>
   blocks.filter((block) => languages.includes(block.language) && !chapterParts.includes(block));
 const locationOf = ({ path, line }: CodeBlock): string => `${path}:${line}`;
@@ -191,11 +196,11 @@ describe('the compiler', () => {
     expect(errorsIn([program], { noUnusedParameters: false })).toEqual([]);
   });
 
-  test("the core's chapters are in TypeScript, and each program compiles under `strict` with nothing added", () => {
+  test("the core's chapters are in TypeScript, and each program compiles under `strict` with either import", () => {
     const wrong = { path: 'wrong', line: 0, language: 'ts', code: 'export const twice = (x) => 2 * x;\nnode.close();' };
     expect(new Set(chapterBlocks.map(({ language }) => language))).toEqual(new Set(['sh', 'ts', 'html']));
     expect(new Set(chapterPrograms.map(({ path }) => path)).size).toBe(7);
-    expect(errorsIn([...chapterPrograms, wrong], CHAPTER_OPTIONS)).toEqual(
+    expect(errorsIn([...chapterPrograms, ...withOtherImport, wrong], CHAPTER_OPTIONS)).toEqual(
       ['wrong:1: TS7006', 'wrong:2: TS2'].map((start) => expect.stringMatching(`^${start}`)),
     );
   });
@@ -211,15 +216,18 @@ describe('the compiler', () => {
 });
 
 describe('the programs', () => {
+  const runsAlone = ({ code }: CodeBlock): boolean => !/process\.stdin|tabNode\(/.test(code);
+  const outputOf = (code: string): string =>
+    [...code.matchAll(/; \/\/ → (.*)$/gm)].map(([, line = '']) => `${line}\n`).join('');
   const programs = [
-    ...chapterPrograms.filter(({ code }) => !/process\.stdin|tabNode\(/.test(code)),
+    ...chapterPrograms.filter(runsAlone),
     ...blocksIn('ts', 'js').filter(({ language, code }) => language === 'ts' || code.includes('; // → ')),
   ];
 
   test.each(programs)('the program at $path:$line prints what its comments say', async (block) => {
     const { language, code } = block;
     const name = locationOf(block).replace(/\W/g, '-');
-    const output = [...code.matchAll(/; \/\/ → (.*)$/gm)].map(([, line = '']) => `${line}\n`).join('');
+    const output = outputOf(code);
     expect(output).not.toBe('');
     expect(await printed(code, name)).toBe(output);
     // Readers start a whole program more than once, and it finds what it saved.
@@ -227,6 +235,13 @@ describe('the programs', () => {
     const isWhole = language === 'js' || chapterPrograms.includes(block);
     if (isWhole && hasSaved) expect(await printed(code, name)).toBe(output);
   });
+
+  test.each(withOtherImport.filter(runsAlone))(
+    'the program at $path:$line runs with the other import',
+    async (block) => {
+      expect(await printed(block.code, `other-${locationOf(block).replace(/\W/g, '-')}`)).toBe(outputOf(block.code));
+    },
+  );
 });
 
 test('shell blocks parse, and name only scripts that the repository has', () => {

@@ -44,6 +44,7 @@ describe('the programs in the README', () => {
       program = addAboveLastLine(program, addition);
       await expectCommentedOutput(program);
     }
+    await expectCommentedOutput(program.replace("from 'hearsay';", "from 'hearsay/gossip';"));
   });
 
   test('every node listens on loopback or nowhere', () => {

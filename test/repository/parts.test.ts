@@ -1,9 +1,11 @@
 /** Keeps the pages, exports and options in step with the README's table "Core and extensions". */
+import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { readPages, spansIn, type Page } from '../support/markdown.ts';
 import { CORE, opensAsBeta, partOfExport, partOfPath, PARTS } from '../support/parts.ts';
 import { publicExports } from '../support/public-api.ts';
+import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();
 const pageAt = (path: string): Page => pages.find((page) => page.path === path)!;
@@ -100,6 +102,15 @@ describe('the API', () => {
 
   test('the exports of the extensions, and no others, have `@beta`', () => {
     expect(api.filter(({ part, isBeta }) => isBeta === (part === CORE)).map(({ name }) => name)).toEqual([]);
+  });
+
+  test('`hearsay/gossip` exports all that `hearsay` has of the core, and nothing beta', () => {
+    const report = readFileSync(`${ROOT}config/hearsay.api.md`, 'utf8');
+    const [, list = ''] = /namespace hearsay_gossip \{\s*export \{([^}]*)\}/.exec(report) ?? [];
+    const names = list.match(/\w+(?=,|\s*$)/g)?.filter((name) => !name.startsWith('GossipNode'));
+    const ofCore = api.filter(({ entry, isBeta }) => entry === 'hearsay' && !isBeta).map(({ name }) => name);
+    // Its only option is beta.
+    expect(names?.toSorted()).toEqual(ofCore.filter((name) => name !== 'TabRunOptions').sort());
   });
 
   test('the table names each option in a type of the core that has `@beta`', () => {
