@@ -11,6 +11,7 @@ function filesOf(script: string, choice: { readonly PART?: string } = {}): strin
   return lines
     .trim()
     .split('\n')
+    .filter((line) => line.endsWith('.test.ts'))
     .map((path) => relative(ROOT, path).replaceAll(sep, '/'));
 }
 

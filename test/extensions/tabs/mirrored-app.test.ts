@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { MirroredApp } from '../../../src/extensions/tabs/mirrored-app.ts';
 import type { LayeredWrappedObject } from '../../../src/extensions/replicas/layer/layered-object.ts';
+import { FULL_TAB } from '../../../src/full/tab-wiring.ts';
 import { TestNetwork } from '../../support/nodes.ts';
 import { notes } from '../replicas/state/notes.ts';
 
@@ -12,7 +13,7 @@ test('a store whose start in a tab has failed tells the other tabs nothing of it
     taken: () => undefined,
     read: () => ({ calls: [], edits: [], taken: () => undefined }),
   };
-  const holder = { options: {}, stashOf: () => stash, post: (news: unknown) => posted.push(news) };
+  const holder = { parts: FULL_TAB, options: {}, stashOf: () => stash, post: (news: unknown) => posted.push(news) };
   const { layered } = agent.wrapped as LayeredWrappedObject;
   const inTab = new MirroredApp({ key: 'notes', name: 'notes', agent, group: undefined }, layered!, holder as never);
   const closed = await new TestNetwork().node('ann');

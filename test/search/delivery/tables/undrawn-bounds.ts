@@ -6,7 +6,7 @@
 /** In `src`. Only groups use `runtime/broadcast`. A link that fails loses nothing, so the network is left out. */
 export const GOSSIP_PATH = new RegExp(
   [
-    '^node/(topics/|layered-app|waiting-invites)',
+    '^(node/(topics/|root/waiting-invites)|full/layered-app)',
     '^store/(?!database/)',
     '^runtime/(?!broadcast/)',
     '^(wrapper|marks|pals|tabs)/',
