@@ -29,31 +29,20 @@ const modules = [...rowsUnder('extension'), ...rowsUnder('module')].map((row) =>
   namesIn(row[0])[0],
   importsIn(row.at(-1)),
 ]);
-/** The files of the core that may import an extension. */
-const attaching = rowsUnder('purpose').map(([, files, imports]) => ({
-  files: namesIn(files),
-  imports: importsIn(imports),
-  isTypesOnly: imports.includes('types of'),
-}));
 /** The folders and files of groups, by tier, from the top down. */
 const tiers = rowsUnder('tier').map(([, parts]) => namesIn(parts));
 
-const EXTENSIONS = '^src/(extensions|full)/';
 const within = (folders) => `^src/(${folders.join('|')})/`;
-const exactly = (files) => `^src/(${files.join('|')})$`;
 const inGroups = (parts) => `^src/extensions/groups/(${parts.join('|')})(/|$)`;
-const listed = exactly(attaching.flatMap(({ files }) => files));
 /** A module within another has its own row. */
 const modulesIn = (outer) => modules.map(([module]) => module).filter((module) => module.startsWith(`${outer}/`));
 const forbid = (name, from, to) => ({ name, severity: 'error', from, to });
 
 function importsOnly(name, folder, allowed, exempt = []) {
-  // The rules on `attaching` decide what the core may import from the extensions.
-  const isOfCore = layers.includes(folder.split('/')[0]);
   return forbid(
     name,
     { path: within([folder]), ...(exempt.length > 0 && { pathNot: within(exempt) }) },
-    { path: '^src/', pathNot: within(isOfCore ? [...allowed, 'extensions', 'full'] : allowed) },
+    { path: '^src/', pathNot: within(allowed) },
   );
 }
 
@@ -70,19 +59,7 @@ export default {
     ...modules.map(([module, imports]) =>
       importsOnly(`not-for-${module}`, module, [module, 'base', ...imports], modulesIn(module)),
     ),
-    forbid(
-      'core-imports-extension',
-      { path: [within(layers), exactly(['gossip.ts'])], pathNot: listed },
-      { path: EXTENSIONS },
-    ),
-    ...attaching.map(({ files, imports }) =>
-      forbid('extension-not-in-its-row', { path: exactly(files) }, { path: EXTENSIONS, pathNot: within(imports) }),
-    ),
-    forbid(
-      'more-than-types-of-extension',
-      { path: exactly(attaching.flatMap(({ files, isTypesOnly }) => (isTypesOnly ? files : []))) },
-      { path: EXTENSIONS, dependencyTypesNot: ['type-only'] },
-    ),
+    forbid('not-for-the-core', { path: '^src/(gossip|common)\\.ts$' }, { path: within(extensions) }),
     forbid('outside-the-tiers', { path: '^src/extensions/groups/', pathNot: inGroups(tiers.flat()) }, {}),
     ...tiers.map((tier, at) =>
       forbid(
@@ -92,7 +69,6 @@ export default {
       ),
     ),
   ],
-  required: [{ name: 'listed-without-need', severity: 'error', module: { path: listed }, to: { path: EXTENSIONS } }],
   options: {
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },

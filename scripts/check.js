@@ -16,6 +16,7 @@ const waiting = [
   'depcruise src --config .dependency-cruiser.js',
   'node scripts/api.js --check',
   'tsc -p tsconfig.json',
+  'tsc -p config/tsconfig.core.json',
   'tsc -p config/tsconfig.browser.json --noEmit',
   'tsc -p config/tsconfig.page.json',
   'tsc -p config/tsconfig.board.json',

@@ -17,11 +17,9 @@ import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Explanation, Trace, WhyNot } from '../../base/delivery-trace-types.ts';
 import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { Host } from '../../runtime/host/host.ts';
-import { isRumorId, type RumorId } from '../../base/ids.ts';
-import type { DeclaredAgent, DeclaredApp } from '../../marks/define-agent.ts';
-import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, UnknownData } from '../../marks/define-marks.ts';
+import { isRumorId } from '../../base/ids.ts';
 import { expectItems, GOSSIP_ITEMS_MARK, itemEffect, type ItemCommand } from '../../marks/item-commands.ts';
-import type { EndedItem, ItemKey, ItemOf, KeyedMarkOf, ReplyMarkOf, ReplyOf } from '../../marks/item-types.ts';
+import type { ItemKey } from '../../marks/item-types.ts';
 import {
   CLOSING_WIRE,
   GOSSIP_CONFIG_MARK,
@@ -36,14 +34,8 @@ import { traitsOf, type Traits } from '../../base/traits.ts';
 import type { HeldRoute } from '../../wrapper/core/held-rumors.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { CONFIG_PEEK, HELD_PEEKS, ITEMS_PEEKS, REFUSAL_PEEKS, REPLIES_PEEK } from '../../wrapper/saved/peek-paths.ts';
-import type { Calls } from '../../extensions/replicas/object/options.ts';
-import type { InPlaceCalls, ShownMarks } from '../../extensions/replicas/in-place/method-types.ts';
-import type { StateHistory } from '../../extensions/replicas/layer/state-history.ts';
-import type { StatePart } from '../../extensions/replicas/state/changes.ts';
-import type { GossipEvents, SchemasOf } from '../../wrapper/with-gossip.ts';
-import type { GossipStore } from '../../extensions/replicas/state/state-types.ts';
-import type { GossipInPlace } from '../../extensions/replicas/in-place/in-place-types.ts';
-import type { GossipObject } from '../../extensions/replicas/object/object-types.ts';
+import type { App, CoreApp } from '../api/app-types.ts';
+import type { CoreStatus } from '../api/status-types.ts';
 import type { AppEvents } from './app-events.ts';
 import { ReceivedReaders, withLive, type NodeParts } from './received-readers.ts';
 import { partsOf } from '../../wrapper/intercept/intercepted.ts';
@@ -51,233 +43,9 @@ import { needsUnemittedCount, UnemittedCount } from './unemitted-count.ts';
 import { callsOf } from './replicated-method-stubs.ts';
 import { copyPlain } from '../../marks/deep-copy.ts';
 import type { FriendsStatus } from '../status/friends-status.ts';
-import type { GossipStatus, StatusSource } from '../../extensions/status/app-status.ts';
 import type { ExplainAppPort } from '../problems/explain-app.ts';
 import { loadSentences } from '../problems/problems.ts';
 import { UnreadMarks } from '../problems/unread-marks.ts';
-
-/** A running agent. `close()` stops it and keeps what it saved. `await using` closes it too. @category Agents */
-export interface App extends AsyncDisposable {
-  /** The name that was given to `node.run`. */
-  readonly name: string;
-  /**
-   * Gives the agent a command. Resolves once its changes are committed. Plain data are copied, so you may reuse them.
-   * @throws HearsayError `HEARSAY_REFUSED`, `HEARSAY_OVERLOADED`, `HEARSAY_TIMEOUT`, `HEARSAY_STORE_FAILED`,
-   *   `HEARSAY_CLOSED`, or `HEARSAY_AGENT_FAILED` with what the handler threw as its cause. A `HearsayError` of the
-   *   event, such as `HEARSAY_TOO_LARGE` for a `save`, is passed on as it is
-   * @category Agents
-   */
-  poke(mark: string, data?: unknown): Promise<void>;
-  /**
-   * Reads from the agent: returns what its `onPeek` returns.
-   * @throws HearsayError `HEARSAY_CLOSED`
-   * @category Agents
-   */
-  peek(path: string): unknown;
-  /**
-   * Subscribes to the facts on a path of the agent. Completes when the agent kicks the subscriber, stops or restarts.
-   * Fails with `HEARSAY_REFUSED` if the agent refuses or is closed already, and as {@link poke} does if `onWatch`
-   * throws.
-   * @category Agents
-   */
-  watch(path: string): Observable<MarkedData>;
-  /**
-   * The agent's problems and changes of status: `failed`, `lagged`, `config-differs`, `bad-rumor`, … Each subscriber
-   * first gets the events of the agent's start, 100 at most.
-   */
-  readonly events$: Observable<AgentEvent>;
-  /**
-   * Emits after the agent has handled events, so its state may have changed. Events of one turn emit once. A hot
-   * Observable.
-   * @category Agents
-   */
-  readonly changed$: Observable<void>;
-  /** Stops the agent, as `await using` does. Its saved values stay. */
-  close(): Promise<void>;
-}
-
-/**
- * A received or forwarded rumor: one case per mark, and `gossip-unknown` for a rumor that the app cannot read.
- * @category Agents
- */
-export type HeardRumor<S extends MarkSchemas> =
-  { [M in MarkOf<S>]: Rumor<M, MarkOutput<S, M>> }[MarkOf<S>] | Rumor<'gossip-unknown', UnknownData>;
-/**
- * A rumor that this app has published, with the subscribers to which it was sent. Its `data` are the value that the
- * agent passed in, so they have the input type of the mark's schema, and not the type that the schema parses them to.
- * @category Agents
- */
-export type PublishedRumor<S extends MarkSchemas> = {
-  [M in MarkOf<S>]: Rumor<M, MarkInput<S, M>> & Publication;
-}[MarkOf<S>];
-
-/**
- * The members of an app for its marks with `key`. Without such a mark, each fails with `HEARSAY_NOT_SUPPORTED`.
- * @beta
- */
-export interface ItemsApp<S extends MarkSchemas = MarkSchemas> {
-  /**
-   * The current items of a mark, oldest version first. The list and each item stay the same objects until they change.
-   * @throws HearsayError `HEARSAY_UNKNOWN_MARK` for a mark without `key`
-   * @beta
-   */
-  items<M extends KeyedMarkOf<S> & MarkOf<S>>(mark: M): readonly ItemOf<S, M>[];
-  /** Emits {@link items} at once, and after each change. @beta */
-  items$<M extends KeyedMarkOf<S> & MarkOf<S>>(mark: M): Observable<readonly ItemOf<S, M>[]>;
-  /**
-   * The user's sent and received replies, oldest first, also about items that are gone. They stay, and can be answered,
-   * until the latest version of their item that this node has had expires. If a renewal arrives up to 30 days after
-   * that, they are listed again, and the conversation goes on. An own reply that had not left by the expiry is then
-   * `failed`.
-   * @beta
-   */
-  replies(): readonly ReplyOf<S>[];
-  /** Emits {@link replies} at once, and after each change. @beta */
-  readonly replies$: Observable<readonly ReplyOf<S>[]>;
-  /**
-   * The items that are withdrawn, expire or are evicted. A hot Observable: for the items that end at a start, use a
-   * handler.
-   * @beta
-   */
-  readonly ended$: Observable<EndedItem<KeyedMarkOf<S>>>;
-  /**
-   * Takes one of the user's items back from everybody who has it, whatever the config is now. The key can be published
-   * again.
-   * @returns once that is on disk: whether the user had such an item
-   * @beta
-   */
-  withdraw(mark: KeyedMarkOf<S>, key: ItemKey): Promise<boolean>;
-  /**
-   * Answers somebody's item or reply in private, along the route by which it came. A reply has up to 8 KiB, under a
-   * mark without `key`.
-   * @returns once the reply is on disk: its address. Its `state` in {@link replies} says whether it has left
-   * @throws HearsayError `HEARSAY_BAD_DATA` also for an unknown or own address, `HEARSAY_UNKNOWN_MARK`,
-   *   `HEARSAY_TOO_LARGE`
-   * @beta
-   */
-  reply<M extends ReplyMarkOf<S> & MarkOf<S>>(address: string, mark: M, data: MarkInput<S, M>): Promise<string>;
-  /**
-   * Deletes a reply, or an item and its later versions, at this node alone.
-   * @returns once that is on disk: whether the node had it
-   * @beta
-   */
-  remove(address: string): Promise<boolean>;
-}
-
-/** A running agent under `withGossip`. Its streams of rumors are hot Observables. @category Basics */
-export interface GossipApp<S extends MarkSchemas = MarkSchemas> extends App, ItemsApp<S>, StatusSource<GossipStatus> {
-  /**
-   * Publishes a message, as `marks.invent` does in a handler. The agent's own handlers do not get it. Resolves once it
-   * is on disk, with its id, or with `undefined` if `outgoing` has dropped or delayed it. With `durable: false` it does
-   * not wait for the disk. `published$` says who got it.
-   * @param hops how far this message may travel, if that is less than the config allows
-   * @throws HearsayError `HEARSAY_UNKNOWN_MARK`, `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_OVERLOADED`,
-   *   `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`, `HEARSAY_AGENT_FAILED` if `outgoing` throws, `HEARSAY_BAD_EFFECT` for
-   *   `hops` outside 0 to 15, `HEARSAY_REFUSED` while `hops` is 0 in the config
-   */
-  publish<M extends MarkOf<S>, Id extends RumorId | undefined | void = RumorId | undefined>(
-    mark: M,
-    data: MarkInput<S, M>,
-    hops?: number,
-  ): Promise<Id>;
-  /**
-   * Changes the app's gossip config, such as `hops`, `hear` and `tell`. Fields that you leave out stay as they are.
-   * Resolves once the change is saved and in effect.
-   * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_OVERLOADED`, `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`
-   */
-  configure(change: Partial<GossipConfig>): Promise<void>;
-  /**
-   * Rumors that the agent published. A rumor's `hops` is the hop count that remains when it reaches this node's
-   * subscribers.
-   */
-  readonly published$: Observable<PublishedRumor<S>>;
-  /**
-   * Rumors that the agent received, each once, except those on which `onAgent` fails. One with an unknown mark is
-   * delivered again later (docs/reference/gossip.md#unknowndata). Their `hops` are those left at this node. Without
-   * `onAgent`, messages wait on disk while there is no subscriber, and the last ones can come again after a crash.
-   */
-  readonly received$: Observable<HeardRumor<S>>;
-  /** Rumors of others that arrive with hops left, and that this node forwards to any subscriber that lacks them. */
-  readonly relayed$: Observable<HeardRumor<S>>;
-  /** The app's gossip config. A subscriber gets the current one at once, and then each change. */
-  readonly config$: Observable<GossipConfig>;
-  /**
-   * Reports each step that each message takes through this node. A hot Observable, which costs nothing while nobody
-   * subscribes. The node's answers to a new subscriber, such as stored calls, are not traced.
-   */
-  readonly trace$: Observable<Trace>;
-  /**
-   * Says in sentences where the latest published or received message is and why, which friends and bootstrap nodes have
-   * no link and why, and lists the app's problems. The text is for a programmer to read, and may change.
-   * @throws HearsayError `HEARSAY_CLOSED`
-   */
-  explain(): Promise<string>;
-  /**
-   * Explains how a message came here, where it went, and which peers did not get it and why. That also works after a
-   * restart. The app learns its pals a few milliseconds after `node.run` resolves. Until then, a pal can show as
-   * `refused` with the reason `not-a-pal`.
-   * @returns `undefined` if the message has left the app's log (docs/reference/limits.md#gossip), and always in a group
-   */
-  explain(id: string): Explanation | undefined;
-}
-
-/** A running event source under `withGossip`. @category Basics */
-export interface EventsApp<S extends MarkSchemas = MarkSchemas> extends Omit<GossipApp<S>, 'received$'> {
-  /**
-   * The events of others that the target got, each once. It has no `gossip-unknown`. If the target is `{}`, events
-   * wait on disk while there is no subscriber, and the last ones can come again after a crash.
-   */
-  readonly received$: Observable<{ [M in MarkOf<S>]: Rumor<M, MarkOutput<S, M>> }[MarkOf<S>]>;
-}
-
-/**
- * A running object under `withGossip`. In its streams, `mark` is the name of a method and `data` its argument.
- * @beta
- */
-export interface ObjectApp<M>
-  extends
-    Omit<GossipApp<M extends MarkSchemas ? M : never>, 'publish' | keyof ItemsApp | keyof StatusSource>,
-    StatusSource {
-  /**
-   * The object's replicated methods. Each applies its call to the local object, stores the call, and publishes it to
-   * other nodes. If the method throws, nothing is stored or published. A later replay may compute another result than
-   * the call has returned. Among friends, a call under `hops: 0` is never sent, also after `hops` has risen.
-   * @throws HearsayError `HEARSAY_BAD_DATA` for an argument that does not fit its schema, `HEARSAY_TOO_LARGE`,
-   *   `HEARSAY_AGENT_FAILED` with what the method threw as its cause, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`
-   */
-  readonly call: Calls<M>;
-}
-
-/** A running store under `withGossip`. @beta */
-export interface StateApp extends Omit<ObjectApp<{ '~state': (value: unknown) => StatePart }>, 'call'>, StateHistory {
-  /**
-   * Resolves once the changes so far are on disk. It rejects if the latest change, or one that was still unsaved, was
-   * refused and undone. The other changes stay, so repeat only those for which `call-rejected` came. After the close it
-   * rejects with `HEARSAY_CLOSED`.
-   * @throws HearsayError why the latest change, or one that was still unsaved, was refused and undone
-   */
-  saved(): Promise<void>;
-}
-
-/** A running object under `inPlace`. In its streams, `data` is a method's argument, or the list of its `args`. @beta */
-export interface InPlaceApp<M> extends Omit<ObjectApp<ShownMarks<M>>, 'call'>, Pick<StateApp, 'saved'> {
-  /** Calls a method of the object, and awaits {@link saved}. */
-  readonly call: InPlaceCalls<M>;
-}
-
-/** The type of app that `node.run` returns for an agent. @category Advanced */
-export type AppOf<A extends Agent> = A extends GossipStore
-  ? StateApp
-  : A extends GossipInPlace<infer M>
-    ? InPlaceApp<M>
-    : A extends GossipObject<infer M>
-      ? ObjectApp<M>
-      : A extends GossipEvents<infer S>
-        ? EventsApp<S>
-        : A extends DeclaredAgent<infer P, infer R>
-          ? Omit<UndeclaredAppOf<A>, 'poke' | 'peek'> & DeclaredApp<P, R>
-          : UndeclaredAppOf<A>;
-type UndeclaredAppOf<A extends Agent> = SchemasOf<A> extends infer S extends MarkSchemas ? GossipApp<S> : App;
 
 /** The members that the public facade of an app exposes. */
 const APP: Readonly<Record<keyof App, true>> = {
@@ -290,7 +58,7 @@ const APP: Readonly<Record<keyof App, true>> = {
   close: true,
   [Symbol.asyncDispose]: true,
 };
-const SHARING_APP: Readonly<Record<Exclude<keyof GossipApp, 'publish' | keyof ItemsApp>, true>> = {
+const SHARING_APP: Readonly<Record<Exclude<keyof CoreApp, 'publish'>, true>> = {
   ...APP,
   configure: true,
   published$: true,
@@ -302,7 +70,7 @@ const SHARING_APP: Readonly<Record<Exclude<keyof GossipApp, 'publish' | keyof It
   status: true,
   status$: true,
 };
-const GOSSIP_APP: Readonly<Record<keyof GossipApp, true>> = {
+const GOSSIP_APP = {
   ...SHARING_APP,
   publish: true,
   items: true,
@@ -313,15 +81,15 @@ const GOSSIP_APP: Readonly<Record<keyof GossipApp, true>> = {
   withdraw: true,
   reply: true,
   remove: true,
-};
-const OBJECT_APP: Readonly<Record<keyof ObjectApp<unknown>, true>> = { ...SHARING_APP, call: true };
+} as const;
+const OBJECT_APP = { ...SHARING_APP, call: true } as const;
 
 /** The config that a group reports. Its messages reach all members, however many hops away they are. */
 const GROUP_CONFIG: GossipConfig = Object.freeze({ hops: 15, hear: 'anybody', tell: 'anybody', pass: false });
 /** Events that a peer can trigger with every message. Only the 1st, 2nd, 4th, 8th … is emitted for each peer. */
 const REPEATED: ReadonlySet<string> = new Set(['bad-payload', 'bad-rumor', 'invalid-data', NOT_ACCEPTED]);
 
-/** Implements `App`, `GossipApp` and `ObjectApp`. For an agent without gossip, the rumor streams never emit. */
+/** Implements the handle of every form of app. For an agent without gossip, the rumor streams never emit. */
 export class RunningApp implements App {
   readonly name: string;
   /** Whether this is the handle of a group's broadcast, which has no agent. */
@@ -529,8 +297,8 @@ export class RunningApp implements App {
   get facade(): App {
     if (!this.gossips) return facadeOf<App>(this, APP);
     return this.call === undefined
-      ? facadeOf(this as unknown as GossipApp, GOSSIP_APP)
-      : facadeOf(this as unknown as ObjectApp<unknown>, OBJECT_APP);
+      ? facadeOf<Pick<RunningApp, keyof typeof GOSSIP_APP>>(this, GOSSIP_APP)
+      : facadeOf<Pick<RunningApp, keyof typeof OBJECT_APP>>(this, OBJECT_APP);
   }
 
   /** Whether this app floods messages, as a group or an agent under `withGossip` does. */
@@ -547,11 +315,11 @@ export class RunningApp implements App {
     return this.#subscribers > 0;
   }
 
-  get status(): GossipStatus | undefined {
+  get status(): CoreStatus | undefined {
     return this.friendsStatus?.stream.status;
   }
 
-  get status$(): Observable<GossipStatus> | undefined {
+  get status$(): Observable<CoreStatus> | undefined {
     return this.friendsStatus?.stream.status$;
   }
 

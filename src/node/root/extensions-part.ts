@@ -7,7 +7,6 @@ import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import type { NodeMetrics } from '../../base/metrics-types.ts';
 import type { Random } from '../../base/random.ts';
-import type { StandingPoke } from '../../extensions/outbox/outbox-port.ts';
 import type { NodeEvents } from '../../network/peers/node-events.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
 import type { PalsEvent } from '../../pals/core/types.ts';
@@ -143,9 +142,3 @@ export interface ExtensionsPart
   finish(): Promise<unknown> | undefined;
   close(): Promise<unknown> | undefined;
 }
-
-/** The seam as `NodeCore` names it, which still opens the outbox itself. */
-export interface GroupsPart extends ExtensionsPart {
-  standingPokes?(): readonly StandingPoke[];
-}
-export type NodeOptions = GossipNodeOptions;

@@ -114,7 +114,7 @@ function withoutExtensions(core: CorePort): NoExtensions {
   };
 }
 
-export class GossipOnlyNode extends NodeCore<NoExtensions> {
+export class GossipOnlyNode extends NodeCore<NoExtensions> implements GossipNode {
   constructor(setup: NodeSetup) {
     super(setup, withoutExtensions);
   }
@@ -146,5 +146,5 @@ export async function startGossipNode(given: GossipNodeOptions, fixed?: Partial<
   refuseExtensionOptions(given, EXTENSION_OPTIONS);
   const options = await checkOptions(given, fixed);
   const node = await startCore(GossipOnlyNode, given, options, refuseGroupData);
-  return facadeOf(node as unknown as GossipNode, GOSSIP_NODE);
+  return facadeOf<GossipNode>(node, GOSSIP_NODE);
 }

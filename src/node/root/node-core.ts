@@ -1,6 +1,6 @@
 /**
  * The composition root: wires one identity, one store, the network and the agent runtime into a running node, and shuts
- * them down in order. Groups are a part that a subclass supplies. ARCHITECTURE.md describes the layers.
+ * them down in order. A subclass supplies the extensions. ARCHITECTURE.md describes the layers.
  */
 import { openControl } from '#control';
 import { Buffer, nextTurn } from '#platform';
@@ -16,9 +16,9 @@ import { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Link, NodeMetrics } from '../../base/metrics-types.ts';
 import type { Nearby, NearbyPerson } from '../../network/nearby/nearby-types.ts';
-import type { PushPort } from '../../extensions/outbox/push/push-port.ts';
 import type { PalsEvent } from '../../pals/core/types.ts';
 import { COMMAND, PALS } from '../../pals/messages.ts';
+import type { OpenedOutbox, CorePort, ExtensionsPart, NodeSetup } from './extensions-part.ts';
 import { nodeTrust } from './node-trust.ts';
 import { writeName } from '../../pals/user-name.ts';
 import { PalsAgent } from '../../pals/pals-agent.ts';
@@ -35,11 +35,11 @@ import { signAs } from '../../base/agent-ed25519-signatures.ts';
 import type { Identity } from '../../transport/identity.ts';
 import { postponeTurnEnd } from '../../base/util/turn-end.ts';
 import { AppEvents } from '../handles/app-events.ts';
-import { RunningApp, type AppOf } from '../handles/running-app.ts';
+import { RunningApp } from '../handles/running-app.ts';
 import type { Answer, ControlServer } from '../control/control-types.ts';
 import { copyPlain } from '../../marks/deep-copy.ts';
 import { FriendStandings } from './friend-standings.ts';
-import type { CorePort, GroupsPart, NodeSetup, NodeOptions } from './extensions-part.ts';
+import type { GossipNodeOptions } from '../api/option-types.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Invites } from '../../pals/invites.ts';
 import { createInvites } from './invites-wiring.ts';
@@ -47,8 +47,6 @@ import { createNearby } from './nearby-wiring.ts';
 import { metricsOf } from './metrics-of.ts';
 import { expectPersonName, type CheckedOptions } from '../options/check-options.ts';
 import { withOffline, type NodeReach } from '../handles/offline-delivery-status.ts';
-import { openOutbox, type OpenedOutbox } from '../../full/outbox-wiring.ts';
-import type { InGroup, RunOptions } from '../../extensions/in-group/in-group-types.ts';
 import { seenHandle, type SeenHandle } from '../handles/seen-handle.ts';
 import type { InjectedDependencies } from './injected-dependencies.ts';
 import { ShutdownDrain } from './shutdown-drain.ts';
@@ -60,7 +58,7 @@ import { LinkRecords } from '../problems/link-records.ts';
 import { problemsOf } from '../problems/problems-of.ts';
 import type { Problems } from '../problems/problems.ts';
 
-export abstract class NodeCore<Part extends GroupsPart> {
+export abstract class NodeCore<Part extends ExtensionsPart> {
   readonly id: PeerId;
   pals!: PalsApi;
   readonly waitingInvites: WaitingInvites;
@@ -69,7 +67,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
   readonly events$: Observable<NodeEvent> = this.#subscribed.asObservable();
   readonly #problems: Problems;
   #failureAtClose: HearsayError | undefined;
-  readonly #given: NodeOptions;
+  readonly #given: GossipNodeOptions;
   /** The user's display name, if one was given. */
   #name: string | undefined;
   readonly #dir: string | undefined;
@@ -222,11 +220,6 @@ export abstract class NodeCore<Part extends GroupsPart> {
     return this.#networkLayer.peers;
   }
 
-  /** `undefined` without `outbox`. */
-  get push(): PushPort | undefined {
-    return this.#opened.outbox?.push;
-  }
-
   /** Whether an invite is open that only this node can answer. */
   get isInviting(): boolean {
     const nowMs = this.#clock.now();
@@ -286,7 +279,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     // Start pals after the agents above, because links to pals come up from now on.
     const [{ incarnation }, { limits }, { devicesOf }] = [this.#store, this.#options, this.#known];
     const random = this.#random.fork('pals');
-    const verdict: GroupsPart['verdict'] = (...asked) => this.part.verdict(...asked);
+    const verdict: ExtensionsPart['verdict'] = (...asked) => this.part.verdict(...asked);
     const palsOptions = { incarnation, random, limits, devicesOf, verdict, name: () => this.#name };
     const pals = await this.#run('pals', new PalsAgent(palsOptions));
     const invites = createInvites(pals, this.#networkLayer, this.#identity, this.#clock, limits, () => this.#name);
@@ -294,7 +287,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     this.pals = new PalsApi(pals, invites, this.#known, this.waitingInvites);
     this.#followPals(pals);
     await this.part.start(this.pals, invites);
-    this.#opened = await openOutbox(this.#core, this.part, this.pals, this.#trust);
+    this.#opened = await this.part.openOutbox(this.pals, this.#trust);
     this.#isOpening = false;
     this.waitingInvites.redeemByMailbox = (...given) => this.#opened.outbox?.redeem(...given);
     this.part.peopleChanged$?.subscribe(() => this.#apps.forEach((app) => app.friendsStatus?.stream.review()));
@@ -367,8 +360,9 @@ export abstract class NodeCore<Part extends GroupsPart> {
     return this.#control;
   }
 
-  run<A extends Agent>(name: string, agent: A, options?: RunOptions): Promise<AppOf<A> & InGroup> {
-    return this.#userApps.run(name, agent, options) as Promise<AppOf<A> & InGroup>;
+  /** The public type of each kind of node says which handle an agent gets. */
+  run<Handle>(name: string, agent: Agent, options?: object): Promise<Handle> {
+    return this.#userApps.run(name, agent, options) as Promise<Handle>;
   }
 
   join(options: JoinOptions): Promise<Topic> {

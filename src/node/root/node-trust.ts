@@ -5,13 +5,13 @@ import { PALS } from '../../pals/messages.ts';
 import type { PeopleLookup } from '../../pals/pals-api.ts';
 import { trustOf } from '../../pals/trust-of.ts';
 import type { Host } from '../../runtime/host/host.ts';
-import type { GroupsPart } from './extensions-part.ts';
+import type { ExtensionsPart } from './extensions-part.ts';
 
 /** The host and the part are made later, since they need the trust. */
 interface NodeTrustPort {
   readonly known: PeopleLookup;
   readonly host: () => Host;
-  readonly part: () => GroupsPart;
+  readonly part: () => ExtensionsPart;
 }
 
 export function nodeTrust({ known, host, part }: NodeTrustPort): Trust {

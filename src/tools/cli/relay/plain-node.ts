@@ -25,8 +25,7 @@ class PlainNode extends GossipOnlyNode {
   protected override answerRequests(dir: string): Answer {
     const { apps, host, networkLayer, clock, options } = this.part.core;
     const without = { whole: undefined, groups: () => undefined, keeper: () => undefined };
-    const node = this as unknown as GossipNode;
-    return answerRequests(dir, { node, apps, host, networkLayer, clock, network: options.network, ...without });
+    return answerRequests(dir, { node: this, apps, host, networkLayer, clock, network: options.network, ...without });
   }
 }
 
@@ -42,7 +41,7 @@ export async function startPlainNode(
   try {
     const options = { ...(await checkOptions(given, fixed)), hidesListeners };
     const node = await startCore(PlainNode, given, options, refuseGroupData);
-    return facadeOf(node as unknown as GossipNode, GOSSIP_NODE);
+    return facadeOf<GossipNode>(node, GOSSIP_NODE);
   } catch (error) {
     const { code, field } = error as Partial<HearsayError>;
     if (code === 'HEARSAY_NOT_SUPPORTED' && field === 'dir') return undefined;
