@@ -4,5 +4,5 @@ import { defineMarks } from '../../../src/marks/define-marks.ts';
 
 defineMarks({ rumor: 'string' }); // expect: TS2322
 defineMarks({ rumor: (value: string) => value }); // expect: TS2322
-defineMarks({ rumor: { schema: z.string(), repeat: false } }); // expect: TS2322
+defineMarks({ rumor: { schema: z.string(), repeat: 'yes' } }); // expect: TS2322
 defineMarks({ rumor: { schema: z.string(), signed: false } }); // expect: TS2322
