@@ -137,3 +137,17 @@ test('a message that waits in `outgoing` while its reader is parted is no known 
   await scene.circle.pass(1_000);
   expect([scene.ann.told('stranded'), printed]).toEqual([['on-watch 1'], []]);
 });
+
+test.each([part, narrow])('under `pass`, a line is no known loss at a friend who has been its proxy', async (bar) => {
+  // Ann hears nobody, and so misses the published copy.
+  const scene = await circleOf('ann-bob', { all: { pass: 'stem', hops: 3 }, ann: { hear: { label: 'nobody' } } });
+  const { circle, ann, bob } = scene;
+  await ann.say('passed');
+  await circle.pass(3_000);
+  await bob.close();
+  await circle.pass(120_000);
+  await bar(scene);
+  await circle.pass(1_000);
+  expect(ann.named('pass-hides-nothing')).toHaveLength(1);
+  expect([ann.told('stranded'), printed]).toEqual([['unacknowledged 1'], []]);
+});

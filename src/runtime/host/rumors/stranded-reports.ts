@@ -9,6 +9,8 @@ import type { AgentRumorsPort, ExchangeIoAdapter } from './exchange-io-adapter.t
 const STATES: ReadonlySet<StrandedCode> = new Set(['alone', 'not-durable', 'on-watch']);
 /** Neither `durable: false` nor `onWatch` is the cause of these. */
 const UNCONDITIONAL: ReadonlySet<Fate> = new Set(['unacknowledged', 'unexplained', 'overdue', 'not-mutual']);
+/** These say that a peer lacks a rumor, and go by the log alone. */
+const KNOWN_BY_LOG: ReadonlySet<Fate> = new Set(['no-reader', 'parted', 'excluded', 'evicted']);
 
 export class StrandedReports {
   readonly #port: AgentRumorsPort;
@@ -76,6 +78,6 @@ export class StrandedReports {
     if (!keepsRumors) return 'not-durable';
     if (fate === 'no-reader' && !this.#io.exchange.parts.log.isPublic && friends.isAlone()) return 'alone';
     // Under `pass`, a proxy may have had the rumor before it entered the log.
-    return unlessOffered(fate === 'no-reader' && this.#io.exchange.isDiscreet ? 'unacknowledged' : fate);
+    return unlessOffered(this.#io.exchange.isDiscreet && KNOWN_BY_LOG.has(fate) ? 'unacknowledged' : fate);
   }
 }
