@@ -10,6 +10,14 @@ const NOTE_FOR_LABEL: readonly Step[] = [
 ];
 
 export const PAST_FAULTS: Readonly<Record<string, History>> = {
+  'an author is told if her line is too large for her only proxy': {
+    seed: 3003727,
+    settings: { core: true, noOutbox: true, pass: 'coin', passOfBob: 'stem', maxPayloadBytes: 24576 },
+    steps: [
+      { do: 'block', by: 'Bob' },
+      { do: 'say', by: 'Bob', bytes: 25000 },
+    ],
+  },
   'a line stays in the log if `incoming` completes while the app closes': {
     seed: 25,
     settings: { core: true, incomingOfBob: 'ends', handlerOfBob: 'slow' },

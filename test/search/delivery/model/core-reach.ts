@@ -55,8 +55,11 @@ export function promisedWays(ledger: Ledger, message: Message, reader: Phone): r
 
 /** Under `pass`, a line waits on the disk of its author or of a proxy for as long as nobody can take it. */
 export function lacksProxy({ settings, phones }: Ledger, line: Message, by: Phone = line.by): boolean {
+  const refusesSize = ({ person }: Phone): boolean =>
+    person === 'Cat' && (line.bytes ?? 0) > (settings.maxPayloadBytes ?? Infinity) && by.reported(['no-proxy'], 0) > 0;
   const isProxy = (one: Phone): boolean =>
     one !== by &&
+    !refusesSize(one) &&
     one.policy.hops > 0 &&
     admits(by.policy, 'tell', one.person, line) &&
     admits(one.policy, 'hear', by.person, line);
