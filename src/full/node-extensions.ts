@@ -146,8 +146,8 @@ export class NodeExtensions implements ExtensionsPart {
       nameIfUnnamed: async (name) => void (core.givenName() === undefined && (await core.takeName(name))),
       run,
       sign: identity.sign.bind(identity),
-      open: async (name, code, begin) => {
-        const { app, started } = await core.open(name, () => host.openBroadcast(name, code, begin));
+      open: async (name, load) => {
+        const { app, started } = await core.open(name, () => host.openBroadcast(name, load));
         linkAsGuest(networkLayer, events.stream, options.network, this.manager!.registry.groups, app);
         return started;
       },

@@ -1,23 +1,53 @@
-/**
- * The registry of a node's open broadcasts (the in-memory flooding topics that groups use). With each broadcast it
- * holds the persistent key-value state of the code that opened it, such as a group.
- */
+/** The registry of a node's open broadcasts: topics without an agent, whose code an extension supplies. */
 import { Buffer } from '#platform';
-import type { AgentEventName } from '../../base/agent-event-names.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { RemoteAgents } from '../broadcast/remote-agent-interfaces.ts';
-import type { Broadcast, BroadcastEvents } from '../broadcast/broadcast.ts';
-import type { DurableValues, DurableValuesEvents } from '../broadcast/durable-values.ts';
+import type { PeerMetrics } from '../../base/metrics-types.ts';
+import type { RemoteAgents, RemoteSubscriber } from '../broadcast/remote-agent-interfaces.ts';
 import { notRunning } from './agent/errors.ts';
 import type { HostPort } from './host-port.ts';
-import type { TurnScheduler } from './turn-scheduler.ts';
+import type { TurnScheduler, TurnTaker } from './turn-scheduler.ts';
 
-/** The caller supplies the classes, so that a node without groups leaves them out. */
-export interface BroadcastCode {
-  readonly Broadcast: typeof Broadcast;
-  readonly DurableValues: typeof DurableValues;
+/** A broadcast, as the host drives it. */
+export interface HostedBroadcast extends TurnTaker {
+  readonly name: string;
+  readonly metrics: readonly PeerMetrics[];
+  readonly counts: Readonly<Record<'published' | 'received' | 'relayed', number>>;
+  start(): void;
+  watched(subscriber: RemoteSubscriber, answer: (refused?: string) => void): void;
+  poked(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
+  /** The peer became or ceased to be a pal, in either direction. */
+  review(peer: PeerId): void;
+  close(): void;
 }
+
+/** The persistent state of the code that has opened a broadcast. */
+export interface BroadcastValues {
+  /** Calls back once the changes so far are written. */
+  settled(done: () => void): void;
+  /** Writes all values again, after the database was wiped. */
+  saveAll(): void;
+  close(): void;
+}
+
+export interface OpenBroadcast<Broadcast extends HostedBroadcast = HostedBroadcast> {
+  readonly broadcast: Broadcast;
+  readonly values: BroadcastValues;
+}
+
+export interface BroadcastHost {
+  readonly name: string;
+  readonly wireName: string;
+  readonly host: HostPort;
+  readonly peers: RemoteAgents;
+  readonly overlays: OverlayMembership;
+  schedule(taker: TurnTaker): void;
+}
+
+/** Loads a broadcast's state. The result makes the broadcast, and is not called if the start was cancelled meanwhile. */
+export type LoadBroadcast<Broadcast extends HostedBroadcast> = (
+  host: BroadcastHost,
+) => Promise<() => OpenBroadcast<Broadcast>>;
 
 /** The host's interface to the HyParView overlays, which choose each topic's neighbours. */
 export interface OverlayMembership {
@@ -43,7 +73,7 @@ export class BroadcastRegistry {
   readonly #port: HostPort;
   readonly #turns: TurnScheduler;
   /** The open broadcasts, by the hashed name that identifies each on the wire. */
-  readonly #open = new Map<string, { readonly broadcast: Broadcast; readonly values: DurableValues }>();
+  readonly #open = new Map<string, OpenBroadcast>();
   #peers!: RemoteAgents;
   #overlays!: OverlayMembership;
 
@@ -58,54 +88,20 @@ export class BroadcastRegistry {
   }
 
   /** @param isWanted called once loading is done, because the broadcast may have been stopped meanwhile */
-  async open(
+  async open<Broadcast extends HostedBroadcast>(
     name: string,
-    { Broadcast, DurableValues }: BroadcastCode,
-    begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents,
+    load: LoadBroadcast<Broadcast>,
     isWanted: () => boolean,
   ): Promise<Broadcast> {
-    const host = this.#port;
-    const { our, clock, store, limits, networkId } = host;
-    const scheduleTurn = (): void => this.#turns.schedule(broadcast);
-    await this.#overlays.load?.();
-    const values = await DurableValues.read(name, { store, clock, limits, scheduleTurn });
+    const [host, peers, overlays] = [this.#port, this.#peers, this.#overlays];
+    const wireName = topicOf(host.networkId, name);
+    await overlays.load?.();
+    const make = await load({ name, wireName, host, peers, overlays, schedule: (one) => this.#turns.schedule(one) });
     if (!isWanted()) throw notRunning(name);
-    const events = begin(values);
-    const report = (eventName: AgentEventName, error: Error): void =>
-      this.#port.report(name, { type: 'event', event: { name: eventName, reason: error.message, error } });
-    values.events = {
-      reloaded: (cause) => {
-        report('store-failed', cause);
-        events.reloaded(cause);
-      },
-      gaveUp: (error) => {
-        report('stopped', error);
-        events.gaveUp(error);
-        this.#port.stopped?.(name, error);
-      },
-    };
-    const wireName = topicOf(networkId, name);
-    const broadcast: Broadcast = new Broadcast(
-      name,
-      {
-        our,
-        clock,
-        limits,
-        peers: this.#peers,
-        wireName,
-        isPal: (peer) => host.pals().isNear(peer),
-        pals: () => host.pals().known.keys(),
-        join: (changed) => this.#overlays.join(name, 'member', changed),
-        seek: (peer) => this.#overlays.memberAt?.(wireName, peer),
-        scheduleTurn,
-        app: host.app?.(name),
-        report: (each) => this.#port.report(name, each),
-      },
-      events,
-    );
-    this.#open.set(wireName, { broadcast, values });
-    broadcast.start();
-    return broadcast;
+    const open = make();
+    this.#open.set(wireName, open);
+    open.broadcast.start();
+    return open.broadcast;
   }
 
   get wireNames(): Iterable<string> {
@@ -116,7 +112,7 @@ export class BroadcastRegistry {
     return [...this.#open.values()].map(({ broadcast }) => broadcast.name);
   }
 
-  at(wireName: string | undefined): Broadcast | undefined {
+  at(wireName: string | undefined): HostedBroadcast | undefined {
     return wireName === undefined ? undefined : this.#open.get(wireName)?.broadcast;
   }
 
@@ -127,7 +123,7 @@ export class BroadcastRegistry {
     open?.values.close();
   }
 
-  get values(): Iterable<DurableValues> {
+  get values(): Iterable<BroadcastValues> {
     return [...this.#open.values()].map(({ values }) => values);
   }
 

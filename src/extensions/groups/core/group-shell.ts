@@ -13,9 +13,10 @@ import type { NodeLimits } from '../../../base/limits.ts';
 import { dataIn, encodePayload, viewBytes } from '../../../marks/payload-cbor-codec.ts';
 import { HELD_EDITS_KEY } from '../../../marks/reserved-paths.ts';
 import type { ValueChange } from '../../../store/store.ts';
-import { Broadcast, type BroadcastMessage, type BroadcastEvents } from '../../../runtime/broadcast/broadcast.ts';
-import { DurableValues, type DurableValuesEvents } from '../../../runtime/broadcast/durable-values.ts';
-import type { BroadcastCode } from '../../../runtime/host/broadcast-registry.ts';
+import type { Broadcast, BroadcastMessage, BroadcastEvents } from '../../../runtime/broadcast/broadcast.ts';
+import type { DurableValues, DurableValuesEvents } from '../../../runtime/broadcast/durable-values.ts';
+import { loadBroadcast } from '../../../runtime/broadcast/load-broadcast.ts';
+import type { LoadBroadcast } from '../../../runtime/host/broadcast-registry.ts';
 import { CommandCommitBatcher, type CommandAnswer } from './command-commit-batcher.ts';
 import { isBelow, topicOf, versionOf, type GroupCredentials } from '../keys/group-credentials.ts';
 import { GroupCore } from './group-core.ts';
@@ -51,11 +52,7 @@ export interface GroupShellPort {
   /** Signs with this device's identity key. */
   readonly sign: (message: Uint8Array) => Uint8Array;
   /** Opens a topic, together with the values that are saved under its name. */
-  open(
-    name: string,
-    code: BroadcastCode,
-    begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents,
-  ): Promise<Broadcast>;
+  open(name: string, load: LoadBroadcast<Broadcast>): Promise<Broadcast>;
   close(name: string): Promise<void>;
   /** Deletes the saved values and timers of an agent that does not run. */
   erase(agent: string): Promise<void>;
@@ -82,7 +79,10 @@ export async function runGroup(
     },
   };
   const group = new GroupShell(port, saved, profile, retention);
-  group.topic = await port.open(group.name, { Broadcast, DurableValues }, (values) => group.begin(values));
+  group.topic = await port.open(
+    group.name,
+    loadBroadcast((values) => group.begin(values)),
+  );
   resumeAfterMove(group);
   group.findKeepers();
   return group;
