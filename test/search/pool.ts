@@ -80,6 +80,12 @@ function simulated(root: string, changes: readonly Change[], folder: string): Pl
   };
 }
 
+/** Where 0.12 has the files that have moved since. */
+const PATHS_IN_RELEASE: Readonly<Record<string, string>> = {
+  'src/full/node.ts': 'src/node/node.ts',
+  'src/full/with-gossip.ts': 'src/wrapper/with-gossip.ts',
+};
+
 /** Unpacks the sources of a commit into `folder`, and lets `earlier-release.ts` import them. */
 function withRelease(root: string, commit: string, folder: string): Plugin {
   execFileSync('git', ['archive', '-o', join(folder, 'release.tar'), commit, 'src'], { cwd: root });
@@ -89,7 +95,10 @@ function withRelease(root: string, commit: string, folder: string): Plugin {
     setup(bundle) {
       bundle.onResolve({ filter: /^\./ }, ({ path, importer, resolveDir }) => {
         const file = resolve(resolveDir, path);
-        if (importer.endsWith('earlier-release.ts')) return { path: join(folder, relative(root, file)) };
+        if (importer.endsWith('earlier-release.ts')) {
+          const today = relative(root, file).replaceAll('\\', '/');
+          return { path: join(folder, PATHS_IN_RELEASE[today] ?? today) };
+        }
         return file.startsWith(folder) && SHARED.test(file) ? { path: join(root, relative(folder, file)) } : undefined;
       });
     },
