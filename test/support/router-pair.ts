@@ -1,6 +1,6 @@
 /** Two connected routers without hosts. A test answers for the agents, and can cut the link. */
 import type { Subscriber } from '../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
-import type { Watcher } from '../../src/runtime/broadcast/remote-agent-interfaces.ts';
+import type { Watcher } from '../../src/runtime/common/remote-agent-interfaces.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { MessageRouter } from '../../src/network/peers/wire/message-router.ts';

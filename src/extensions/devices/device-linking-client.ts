@@ -10,7 +10,7 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { isPersonName } from '../../marks/name-validation.ts';
 import { dataIn } from '../../marks/payload-cbor-codec.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
-import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents } from '../../runtime/common/remote-agent-interfaces.ts';
 import { LINK_MS, linkPath, type DeviceLinkAnswer } from './device-linking-agent.ts';
 
 export interface DeviceLinkClientPort {

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents } from '../../runtime/common/remote-agent-interfaces.ts';
 import type { DeviceGroup } from '../groups/api/group-internals.ts';
 import type { GroupRegistry } from '../groups/invites/group-registry.ts';
 import type { GroupWelcome } from '../groups/invites/group-registry-agent.ts';

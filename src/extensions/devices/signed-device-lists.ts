@@ -15,7 +15,7 @@ import { isPeerId, readHex, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PalsApi } from '../../pals/pals-api.ts';
-import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents } from '../../runtime/common/remote-agent-interfaces.ts';
 import { noteCause } from './pal-change-cause.ts';
 import type { GroupsRequest } from './friend-device-admission.ts';
 import type { DeviceLoss } from './friend-device-revocation.ts';

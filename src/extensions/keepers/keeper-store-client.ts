@@ -5,7 +5,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
-import type { RemoteAgents, RemoteWatch } from '../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents, RemoteWatch } from '../../runtime/common/remote-agent-interfaces.ts';
 import {
   CLOSE,
   HOLD,

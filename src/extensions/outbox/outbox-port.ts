@@ -4,7 +4,7 @@ import type { BackupsPort } from '../../base/backup-records.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeEvents } from '../../network/peers/node-events.ts';
-import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents } from '../../runtime/common/remote-agent-interfaces.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { Store } from '../../store/store.ts';
 

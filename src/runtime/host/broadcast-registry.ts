@@ -3,7 +3,7 @@ import { Buffer } from '#platform';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { PeerMetrics } from '../../base/metrics-types.ts';
-import type { RemoteAgents, RemoteSubscriber } from '../broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents, RemoteSubscriber } from '../common/remote-agent-interfaces.ts';
 import { notRunning } from './agent/errors.ts';
 import type { HostPort } from './host-port.ts';
 import type { TurnScheduler, TurnTaker } from './turn-scheduler.ts';

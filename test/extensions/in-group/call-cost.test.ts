@@ -2,7 +2,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { withGossip } from '../../../src/index.ts';
-import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
+import { DurableValues } from '../../../src/extensions/groups/broadcast/durable-values.ts';
 import { SNAPSHOT_EVERY } from '../../../src/extensions/replicas/object/checkpoint-ladder.ts';
 import { Timed, type Device } from '../groups/support/timed.ts';
 

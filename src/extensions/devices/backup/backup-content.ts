@@ -20,7 +20,7 @@ import { AddressBook } from '../../../network/peers/addresses/address-book.ts';
 import { BOOK_KEY } from '../../../network/peers/addresses/address-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { EventChanges, Store } from '../../../store/store.ts';
-import { SavedValuesView } from '../../../runtime/broadcast/saved-values-view.ts';
+import { SavedValuesView } from '../../../runtime/common/saved-values-view.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
 import { parseIp } from '../../../transport/address/ip.ts';
 import type { Identity } from '../../../transport/identity.ts';

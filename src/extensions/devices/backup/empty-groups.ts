@@ -3,7 +3,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { dataIn } from '../../../marks/payload-cbor-codec.ts';
 import { invitesIn } from '../../../pals/invite-table.ts';
 import { PALS } from '../../../pals/messages.ts';
-import { SavedValuesView } from '../../../runtime/broadcast/saved-values-view.ts';
+import { SavedValuesView } from '../../../runtime/common/saved-values-view.ts';
 import { eraseAgent } from '../../../store/agent-state-deletion.ts';
 import { APP_VALUES } from '../../groups/core/group-storage.ts';
 import { hasBytes } from '../../groups/history/pending-copies.ts';

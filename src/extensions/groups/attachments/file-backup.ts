@@ -7,7 +7,7 @@ import type { FileStore } from '../files/storage/file-store.ts';
 import { folderNameOf } from '../files/lazy-group-files.ts';
 import { chunksIn, HashList } from '../files/file-chunker.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { SavedValuesView } from '../../../runtime/broadcast/saved-values-view.ts';
+import { SavedValuesView } from '../../../runtime/common/saved-values-view.ts';
 import { Blocks } from '../messages/blocks.ts';
 import type { GroupCredentials } from '../keys/group-credentials.ts';
 import { FileIndex } from './file-index.ts';

@@ -7,8 +7,8 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import { RECEIPT_MS } from '../../../runtime/broadcast/flooder.ts';
-import type { Broadcast } from '../../../runtime/broadcast/broadcast.ts';
+import { RECEIPT_MS } from '../broadcast/flooder.ts';
+import type { Broadcast } from '../broadcast/broadcast.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 
 /** Authors whose messages come within this time, in ms, share one `got` (our choice). */

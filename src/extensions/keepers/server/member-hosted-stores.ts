@@ -4,7 +4,7 @@
  */
 import { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents, Watcher } from '../../../runtime/common/remote-agent-interfaces.ts';
 import { DROP, MEMBERS } from '../wire.ts';
 
 /** Access to the agents of this node. */

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents } from '../../../runtime/common/remote-agent-interfaces.ts';
 import { KeeperStoreClient } from '../keeper-store-client.ts';
 import type { MemberHostedStores, OwnAgents } from './member-hosted-stores.ts';
 import { MEMBERS } from '../wire.ts';

@@ -2,7 +2,7 @@
 import type { HearsayError } from '../../../base/errors.ts';
 import type { FactBacklog } from '../../../runtime/host/subscriptions/fact-backlog.ts';
 import type { Subscriber } from '../../../runtime/host/subscriptions/incoming-subscriptions.ts';
-import type { Watcher } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { Watcher } from '../../../runtime/common/remote-agent-interfaces.ts';
 import type { NodeMessage } from './messages.ts';
 
 /** A peer's watch, with the time at which it arrived. */

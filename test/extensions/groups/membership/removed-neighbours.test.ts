@@ -2,7 +2,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { primitives } from '../../../../src/base/crypto/index.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
-import { Broadcast } from '../../../../src/runtime/broadcast/broadcast.ts';
+import { Broadcast } from '../../../../src/extensions/groups/broadcast/broadcast.ts';
 import { Timed } from '../support/timed.ts';
 
 afterEach(() => void jest.restoreAllMocks());

@@ -3,13 +3,12 @@
  * the name of a file, and bounds in it. A test fails for a bound that is in neither table.
  */
 
-/** In `src`. Only groups use `runtime/broadcast`. A link that fails loses nothing, so the network is left out. */
+/** In `src`. A link that fails loses nothing, so the network is left out. */
 export const GOSSIP_PATH = new RegExp(
   [
     '^(node/(topics/|root/waiting-invites)|full/layered-app)',
     '^store/(?!database/)',
-    '^runtime/(?!broadcast/)',
-    '^(wrapper|marks|pals|tabs)/',
+    '^(runtime|wrapper|marks|pals|tabs)/',
     '^extensions/(items|replicas|outbox|keepers|devices)/',
     '^base/(limits|tracked-offers)',
   ].join('|'),
@@ -92,6 +91,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'reorder-buffer MAX_CLAIMED_BYTES',
     'seen-export-import MAX_COMMITS_IN_FLIGHT',
     'setback MAX_REST_TICKS',
+    'signature-preverify-queue MAX_FRAMES MAX_BYTES',
     'strip-undeclared-fields MAX_SINGLY MAX_TUPLE',
     'text-ids MAX_BLOCK_RUNS',
     'write-behind MAX_WAITING_BYTES',
@@ -118,6 +118,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'record-cache MAX_LOADED',
     'rumor-format MAX_KNOWN',
     'rumor-table MAX_PARSED_BYTES',
+    'saved-values-view MAX_DECODED_COLD',
     'seen-set MAX_SEARCHED',
     'segments MAX_DECODED',
     'sender-hash-tags MAX_KNOWN',

@@ -4,7 +4,7 @@
  * connections to keepers are managed in `shared-keeper-connections.ts`, which loads with the first group.
  */
 import type { PeerId } from '../../../../base/ids.ts';
-import type { RemoteAgents } from '../../../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents } from '../../../../runtime/common/remote-agent-interfaces.ts';
 
 /** Gets each mailbox item, and returns whether it could decrypt it. Call `took` once it is on disk, to delete it. */
 export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;

@@ -6,7 +6,7 @@
 import type { PeerId } from '../../../../base/ids.ts';
 import { keepNewest } from '../../../../base/util/fifo-eviction.ts';
 import { isPersonName } from '../../../../marks/name-validation.ts';
-import type { RemoteWatch } from '../../../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteWatch } from '../../../../runtime/common/remote-agent-interfaces.ts';
 import type { KeeperConnections, KeeperRegistry, MailboxReader } from './keeper-registry.ts';
 import { KeeperStoreClient, type KeeperStoreEvents } from '../../../keepers/keeper-store-client.ts';
 import { POST, RELEASE, TOOK, type MailboxItem, type Post, type Put } from '../../../keepers/wire.ts';

@@ -4,7 +4,7 @@ import { KeeperRegistry } from '../../../../../src/extensions/groups/keepers/cli
 import { connectionsOf } from '../../../../../src/extensions/groups/keepers/client/shared-keeper-connections.ts';
 import type { KeeperStoreEvents } from '../../../../../src/extensions/keepers/keeper-store-client.ts';
 import { encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';
-import type { RemoteAgents, Watcher } from '../../../../../src/runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteAgents, Watcher } from '../../../../../src/runtime/common/remote-agent-interfaces.ts';
 
 const [ANN, CAT] = ['a'.repeat(64), 'c'.repeat(64)] as [PeerId, PeerId];
 

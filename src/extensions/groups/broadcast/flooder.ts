@@ -22,11 +22,11 @@ import {
   recordOf,
   RUMOR,
   WANT,
-} from '../exchange/rumor-frame-format.ts';
-import { HALF_ID_BYTES, readHex, type PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { PeerMetrics } from '../../base/metrics-types.ts';
-import { Slab } from '../../base/util/slab.ts';
+} from '../../../runtime/exchange/rumor-frame-format.ts';
+import { HALF_ID_BYTES, readHex, type PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
+import type { PeerMetrics } from '../../../base/metrics-types.ts';
+import { Slab } from '../../../base/util/slab.ts';
 import {
   DELIVERED,
   deliveredBody,

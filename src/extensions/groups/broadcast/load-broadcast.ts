@@ -1,6 +1,6 @@
 /** Makes a group's broadcast and its saved values for the host. */
-import type { AgentEventName } from '../../base/agent-event-names.ts';
-import type { BroadcastHost, LoadBroadcast } from '../host/broadcast-registry.ts';
+import type { AgentEventName } from '../../../base/agent-event-names.ts';
+import type { BroadcastHost, LoadBroadcast } from '../../../runtime/host/broadcast-registry.ts';
 import { Broadcast, type BroadcastEvents, type BroadcastPort } from './broadcast.ts';
 import { DurableValues, type DurableValuesEvents } from './durable-values.ts';
 

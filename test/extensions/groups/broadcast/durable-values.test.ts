@@ -1,10 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, jest, test } from '@jest/globals';
-import { HearsayError } from '../../../src/base/errors.ts';
-import { nodeLimits } from '../../../src/base/limits.ts';
-import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
-import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
-import { ManualClock } from '../../support/clock.ts';
+import { HearsayError } from '../../../../src/base/errors.ts';
+import { nodeLimits } from '../../../../src/base/limits.ts';
+import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
+import { DurableValues } from '../../../../src/extensions/groups/broadcast/durable-values.ts';
+import { ManualClock } from '../../../support/clock.ts';
 
 const KEY = `block/${'a'.repeat(64)}/0`;
 const VALUE = encodePayload('x'.repeat(2_000));

@@ -1,8 +1,8 @@
 /** Messages among neighbours, without a network: the test carries the frames. */
 import { describe, expect, test } from '@jest/globals';
-import type { ConfirmedTime } from '../../../src/base/confirmed-time.ts';
-import { Exchange, type RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
-import type { Peer } from '../../../src/runtime/exchange/peer.ts';
+import type { ConfirmedTime } from '../../../../src/base/confirmed-time.ts';
+import { Exchange, type RelayTerms } from '../../../../src/runtime/exchange/exchange.ts';
+import type { Peer } from '../../../../src/runtime/exchange/peer.ts';
 import {
   RumorFrameReader,
   RumorFrameWriter,
@@ -10,9 +10,9 @@ import {
   recordOf,
   RUMOR,
   WANT,
-} from '../../../src/runtime/exchange/rumor-frame-format.ts';
-import type { PeerId } from '../../../src/base/ids.ts';
-import { Flooder } from '../../../src/runtime/broadcast/flooder.ts';
+} from '../../../../src/runtime/exchange/rumor-frame-format.ts';
+import type { PeerId } from '../../../../src/base/ids.ts';
+import { Flooder } from '../../../../src/extensions/groups/broadcast/flooder.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (from: Uint8Array): string => new TextDecoder().decode(from);

@@ -2,14 +2,14 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { primitives } from '../../../src/base/crypto/index.ts';
-import type { Group, HearsayNode } from '../../../src/index.ts';
-import { RUMORS_PATH } from '../../../src/marks/reserved-paths.ts';
-import { MessageRouter } from '../../../src/network/peers/wire/message-router.ts';
-import { RECEIPT } from '../../../src/runtime/broadcast/receipt-records.ts';
-import { Friends, history, people } from '../../extensions/groups/support/friends.ts';
-import { ManualClock } from '../../support/clock.ts';
-import { PREVIOUS, versionOf } from '../../support/version.ts';
+import { primitives } from '../../../../src/base/crypto/index.ts';
+import type { Group, HearsayNode } from '../../../../src/index.ts';
+import { RUMORS_PATH } from '../../../../src/marks/reserved-paths.ts';
+import { MessageRouter } from '../../../../src/network/peers/wire/message-router.ts';
+import { RECEIPT } from '../../../../src/extensions/groups/broadcast/receipt-records.ts';
+import { Friends, history, people } from '../support/friends.ts';
+import { ManualClock } from '../../../support/clock.ts';
+import { PREVIOUS, versionOf } from '../../../support/version.ts';
 
 const { createIdentity } = await versionOf(PREVIOUS);
 const { startNode } = await versionOf(PREVIOUS, 'node/node');

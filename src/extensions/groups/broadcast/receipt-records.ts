@@ -9,7 +9,7 @@
  * A Delivered record tells an author's neighbours which peers have sent a Receipt for one of its messages. Its body is
  * the id of that message (16 bytes), followed by the ids of those peers (32 bytes each).
  */
-import { HALF_ID_BYTES, readHex, writeHex, type PeerId } from '../../base/ids.ts';
+import { HALF_ID_BYTES, readHex, writeHex, type PeerId } from '../../../base/ids.ts';
 
 export const RECEIPT = 6;
 export const DELIVERED = 7;

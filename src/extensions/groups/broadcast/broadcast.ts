@@ -6,21 +6,21 @@
  * subscribe to it likewise. Messages never reach the disk here. A caller that needs durability saves a message first,
  * with `durable-values.ts`, and then publishes it. I/O adapter.
  */
-import type { AgentEventName } from '../../base/agent-event-names.ts';
-import type { Report } from '../../base/agent.ts';
-import { Alarm } from '../../base/util/alarm.ts';
-import type { Clock } from '../../base/clock.ts';
-import { primitives } from '../../base/crypto/index.ts';
-import { ACK, RumorFrameReader, HEAD_BYTES, RUMOR } from '../exchange/rumor-frame-format.ts';
-import { HALF_ID_BYTES, writeHex, type PeerId, type RumorId } from '../../base/ids.ts';
-import type { NodeLimits } from '../../base/limits.ts';
-import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
-import { encodeRumor, KNOWN_KINDS, parseRumor, rumorId } from '../../marks/rumor-format.ts';
-import type { PeerMetrics } from '../../base/metrics-types.ts';
-import type { RemoteSubscriber, RemoteAgents, RemoteWatch } from './remote-agent-interfaces.ts';
+import type { AgentEventName } from '../../../base/agent-event-names.ts';
+import type { Report } from '../../../base/agent.ts';
+import { Alarm } from '../../../base/util/alarm.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { primitives } from '../../../base/crypto/index.ts';
+import { ACK, RumorFrameReader, HEAD_BYTES, RUMOR } from '../../../runtime/exchange/rumor-frame-format.ts';
+import { HALF_ID_BYTES, writeHex, type PeerId, type RumorId } from '../../../base/ids.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import { RUMORS_PATH } from '../../../marks/reserved-paths.ts';
+import { encodeRumor, KNOWN_KINDS, parseRumor, rumorId } from '../../../marks/rumor-format.ts';
+import type { PeerMetrics } from '../../../base/metrics-types.ts';
+import type { RemoteSubscriber, RemoteAgents, RemoteWatch } from '../../../runtime/common/remote-agent-interfaces.ts';
 import { Flooder, type ReceivedRecord } from './flooder.ts';
 import { DELIVERED, readBody } from './receipt-records.ts';
-import { SignaturePreverifyQueue } from './signature-preverify-queue.ts';
+import { SignaturePreverifyQueue } from '../../../runtime/common/signature-preverify-queue.ts';
 
 export interface BroadcastPort {
   readonly our: PeerId;

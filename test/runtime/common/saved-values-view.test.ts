@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { SavedValuesView } from '../../../src/runtime/broadcast/saved-values-view.ts';
+import { SavedValuesView } from '../../../src/runtime/common/saved-values-view.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 

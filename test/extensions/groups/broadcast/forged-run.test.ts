@@ -1,9 +1,9 @@
 /** One signature proves a run of live messages only as far as their hash chain holds. */
 import { describe, expect, test } from '@jest/globals';
-import { Keyring, newSecret } from '../../../src/extensions/groups/keys/keyring.ts';
-import { createIdentity, type Identity } from '../../../src/transport/identity.ts';
-import { groupFor, signedMessage } from '../../extensions/groups/support/signed-messages.ts';
-import { coreOf } from '../../extensions/groups/support/world.ts';
+import { Keyring, newSecret } from '../../../../src/extensions/groups/keys/keyring.ts';
+import { createIdentity, type Identity } from '../../../../src/transport/identity.ts';
+import { groupFor, signedMessage } from '../support/signed-messages.ts';
+import { coreOf } from '../support/world.ts';
 
 const [ann, bob, mal] = [createIdentity(), createIdentity(), createIdentity()];
 const NOW = 1_700_000_000_000;

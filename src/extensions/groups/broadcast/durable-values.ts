@@ -3,11 +3,11 @@
  * their callbacks run in order once they are on disk. The disk layout is that of an agent with the same name. I/O
  * adapter.
  */
-import type { Clock } from '../../base/clock.ts';
-import { HearsayError } from '../../base/errors.ts';
-import type { NodeLimits } from '../../base/limits.ts';
-import type { ValueChange, Store } from '../../store/store.ts';
-import { SavedValuesView } from './saved-values-view.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import type { ValueChange, Store } from '../../../store/store.ts';
+import { SavedValuesView } from '../../../runtime/common/saved-values-view.ts';
 
 export interface DurableValuesPort {
   readonly store: Pick<Store, 'append' | 'readAgent' | 'readCold' | 'hasColdValues'>;

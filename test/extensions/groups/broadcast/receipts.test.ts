@@ -1,9 +1,9 @@
 /** Receipts in frames of rumors, and the offers that they cancel. Without a network: the test carries the frames. */
 import { expect, test } from '@jest/globals';
-import { RumorFrameReader, RumorFrameWriter } from '../../../src/runtime/exchange/rumor-frame-format.ts';
-import { readHex, type PeerId } from '../../../src/base/ids.ts';
-import { DELIVERED, deliveredBody, RECEIPT } from '../../../src/runtime/broadcast/receipt-records.ts';
-import { Flooder } from '../../../src/runtime/broadcast/flooder.ts';
+import { RumorFrameReader, RumorFrameWriter } from '../../../../src/runtime/exchange/rumor-frame-format.ts';
+import { readHex, type PeerId } from '../../../../src/base/ids.ts';
+import { DELIVERED, deliveredBody, RECEIPT } from '../../../../src/extensions/groups/broadcast/receipt-records.ts';
+import { Flooder } from '../../../../src/extensions/groups/broadcast/flooder.ts';
 
 const KINDS = ['', 'rumor', 'offer', 'lost', 'want', 'ack', 'receipt', 'delivered'];
 const [A, B, C] = ['a', 'b', 'c'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];

@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { SignaturePreverifyQueue } from '../../../src/runtime/broadcast/signature-preverify-queue.ts';
+import { SignaturePreverifyQueue } from '../../../src/runtime/common/signature-preverify-queue.ts';
 
 /** A queue whose pre-verifications end when the test says so. */
 class Frames {
