@@ -31,7 +31,7 @@ function coreMembersOf(path: string, name: string): readonly ts.TypeElement[] {
 test('each option of `withGossip` in the core is drawn', () => {
   const options = [
     ...coreMembersOf('src/wrapper/config.ts', 'GossipConfig'),
-    ...coreMembersOf('src/wrapper/option-types.ts', 'SharingOptions'),
+    ...coreMembersOf('src/wrapper/option-types.ts', 'CoreSharingOptions'),
     ...coreMembersOf('src/wrapper/intercept/operator-types.ts', 'Interceptors'),
   ].map(({ name }) => name?.getText() ?? '');
   expect(options).toEqual(expect.arrayContaining(['hops', 'durable', 'accept']));
