@@ -240,7 +240,7 @@ const has = (tab: Tab, id: string): Promise<void> =>
     await settled(ann, 'Only on this device');
     expect(await ann.run(() => document.querySelectorAll('hearsay-bar').length)).toBe(1);
     expect([await ids(ann), await ids(eve)]).toEqual([['secret', 'starter'], ['starter']]);
-    await expect(ann.run(() => start({ texts: { invit: 'x' } }))).rejects.toThrow('to name only texts of the bar');
+    await expect(ann.run(() => start({ texts: { invit: 'x' } }))).rejects.toThrow('`texts.invit`');
     await expect(ann.run(() => start({ shemas: {} }))).rejects.toThrow('shemas');
     await Promise.all([ann.close(), eve.close()]);
   });

@@ -1,8 +1,7 @@
 /** Checks the options that `share` adds. `withGossip` and the node check the others. */
-import { expectFunction, expectObject, expectOptions, expectText } from '../../base/argument-checks.ts';
+import { expectFunction, expectObject, expectText } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { ShareOptions } from './share-types.ts';
-import { TEXTS } from './texts.ts';
 
 /** Leaves room for the number of a further group in the 64 bytes of its name. */
 const MAX_NAME_BYTES = 60;
@@ -29,8 +28,7 @@ export function checkOptions(options: ShareOptions): void {
   expect(['personal', 'once'].includes(invites), 'invites', "to be 'personal' or 'once'", invites);
   for (const [field, value = false] of Object.entries({ bar, confirmJoin: options.confirmJoin }))
     expect(typeof value === 'boolean', field, 'to be true or false', value);
-  if (texts !== undefined) expectOptions(texts, Object.keys(TEXTS), 'texts');
-  if (node !== undefined) expectObject('node', node);
+  for (const [field, value] of Object.entries({ texts, node })) if (value !== undefined) expectObject(field, value);
 }
 
 function nothingToShare(): HearsayError {

@@ -2,6 +2,7 @@
 import { sharePage } from '#share';
 import { checkOptions } from './check-options.ts';
 import type { SharedPage, ShareOptions } from './share-types.ts';
+import { checkTexts } from './texts.ts';
 
 export type { SharedPage, ShareOptions } from './share-types.ts';
 
@@ -15,5 +16,7 @@ export type { SharedPage, ShareOptions } from './share-types.ts';
 export function share<Store extends object = object, State = unknown>(options: ShareOptions<Store, State>): SharedPage {
   const untyped = options as unknown as ShareOptions;
   checkOptions(untyped);
+  // The classic script checks these later, since the texts would double the part that blocks a page.
+  checkTexts(untyped.texts);
   return sharePage(untyped);
 }
