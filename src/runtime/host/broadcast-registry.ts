@@ -44,7 +44,7 @@ export interface BroadcastHost {
   schedule(taker: TurnTaker): void;
 }
 
-/** Loads a broadcast's state. The result makes the broadcast, and is not called if the start was cancelled meanwhile. */
+/** Loads a broadcast's state. The result makes the broadcast, and is not called after a cancelled start. */
 export type LoadBroadcast<Broadcast extends HostedBroadcast> = (
   host: BroadcastHost,
 ) => Promise<() => OpenBroadcast<Broadcast>>;
