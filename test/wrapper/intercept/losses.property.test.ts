@@ -159,3 +159,22 @@ test('a long backlog passes a retry in order', async () => {
   await Promise.resolve();
   expect(left).toEqual(all.slice(1));
 });
+
+test('a full backlog stays, and the later messages are handed back', async () => {
+  const [again$, left, handedBack] = [new rx.Subject<void>(), [] as unknown[], [] as unknown[]];
+  const picks = ({ data }: Message): boolean => data === 0;
+  const operator = rx.pipe(failing({ ms: 0, time: rx.queueScheduler, picks }), rx.retry({ delay: () => again$ }));
+  const take = (outcome: Loss | { message: Message }): void => {
+    if ('message' in outcome) left.push(outcome.message.data);
+    else handedBack.push(...outcome.lost.newest.map(({ data }) => data));
+  };
+  const pipeline = new Pipeline('app.incoming', operator, { later: take, refusalOf: () => undefined });
+  const all = [...Array(1 + 16_384 + 6).keys()];
+  for (const data of all.slice(0, -3)) pipeline.push({ mark: 'line', data }).forEach(take);
+  again$.next();
+  // These come after the new subscription, and before the backlog has entered it.
+  for (const data of all.slice(-3)) pipeline.push({ mark: 'line', data }).forEach(take);
+  await Promise.resolve();
+  expect(handedBack).toEqual(all.slice(-6));
+  expect(left).toEqual(all.slice(1, -6));
+});
