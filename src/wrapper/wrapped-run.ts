@@ -39,7 +39,7 @@ interface RunPart {
   begin(inner: InnerAgent, code: StaticSettings, bowl: Bowl): WrappedRun;
 }
 
-/** What a store or a class adds to the agent that was generated for it. */
+/** The extension of an agent that was generated for a store or a class. */
 export interface ObjectPart extends RunPart {
   /** For {@link Wrapped.target}. */
   readonly target: object;
@@ -49,7 +49,7 @@ export interface ObjectPart extends RunPart {
   readonly isLogged: boolean;
 }
 
-/** What marks with a `key` add to an app. */
+/** The extension of an app whose marks have a `key`. */
 export interface ItemsPart extends RunPart {
   readonly keyed: Keyed;
   /** The further pokes to which the app is open. */

@@ -48,7 +48,7 @@ export interface CorePort<Options extends CheckedOptions = CheckedOptions> exten
   givenName(): string | undefined;
   name(): string;
   takeName(name: string): Promise<void>;
-  /** What the outbox tells each friend, such as the user's name or devices, may have changed. */
+  /** Called if the user's name, devices or other details that the outbox sends to friends may have changed. */
   standingChanged(): void;
   waitFor(invite: WaitingInvite): Promise<PeerId>;
   run(name: string, agent: Agent): Promise<RunningApp>;
