@@ -117,7 +117,8 @@ function signatureOf(node, member) {
 }
 
 const symbols = new Map(NAMES.map((name) => [name, symbolOf(name)]));
-const ownerOf = (member) => ts.findAncestor(member.declarations[0], ({ parent }) => ts.isSourceFile(parent));
+const ownerOf = (member) =>
+  ts.findAncestor(member.declarations[0], ({ parent }) => ts.isSourceFile(parent) || ts.isModuleBlock(parent));
 const typeOf = (member) =>
   checker.typeToString(checker.getTypeOfSymbol(member), undefined, ts.TypeFormatFlags.NoTruncation);
 const firstHomes = new Map();

@@ -38,7 +38,7 @@ function emitDeclarations(folder) {
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
 }
 
-function extract(folder) {
+function extract(folder, entry) {
   const compilerOptions = { module: 'nodenext', lib: ['ES2023'], types: ['node'], strict: true, skipLibCheck: true };
   // Messages in the report would bring paths and line numbers into it.
   const [silent, fatal] = ['none', 'error'].map((logLevel) => ({ logLevel, addToApiReportFile: false }));
@@ -47,9 +47,9 @@ function extract(folder) {
     packageJsonFullPath: join(folder, 'package.json'),
     configObject: {
       projectFolder: folder,
-      mainEntryPointFilePath: 'all.d.ts',
+      mainEntryPointFilePath: entry,
       newlineKind: 'lf',
-      compiler: { overrideTsconfig: { compilerOptions, files: ['all.d.ts'] } },
+      compiler: { overrideTsconfig: { compilerOptions, files: [entry] } },
       apiReport: { enabled: true, includeForgottenExports: true, reportFolder: folder, reportTempFolder: folder },
       messages: {
         compilerMessageReporting: { default: fatal },
@@ -68,11 +68,28 @@ function extract(folder) {
 /** A docstring is no part of a signature, and test/repository/reference.test.ts checks that each has one. */
 const withoutNoise = (code) => code.replace(/^ *\/\/ \(undocumented\)\n| \(undocumented\)$/gm, '');
 
+/** API Extractor leaves out the declarations that merge with those of another module. */
+function mergedDeclarations(folder) {
+  const blocks = ['added-cases', 'added-members'].flatMap((file) =>
+    readFileSync(join(folder, `dist/node/api/${file}.d.ts`), 'utf8').match(/^declare module[^]*?^}\n/gm),
+  );
+  const code = blocks.join('').replace(/^ *\/\*\*[^]*?\*\/\n/gm, '');
+  return `\n\`hearsay\` adds these beta parts to the types above, and \`hearsay/gossip\` lacks them:\n\n\`\`\`ts\n${code}\`\`\`\n`;
+}
+
+function expectNothingBeta(report) {
+  const found = [...report.matchAll(/@beta.*\n *(.*)/g)].map(([, declaration]) => declaration);
+  if (found.length === 0) return;
+  const advice = 'Move members to src/node/api/added-members.ts, and cases to added-cases.ts beside it.';
+  throw new Error(`The API of hearsay/gossip has beta parts. ${advice}\n${found.join('\n')}`);
+}
+
 function report() {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-api-')));
   try {
     emitDeclarations(folder);
-    return extract(folder);
+    expectNothingBeta(extract(folder, 'dist/gossip.d.ts'));
+    return extract(folder, 'all.d.ts') + mergedDeclarations(folder);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

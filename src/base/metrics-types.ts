@@ -43,8 +43,6 @@ export interface NodeMetrics {
    * of the group.
    */
   readonly apps: readonly AppMetrics[];
-  /** Present with the option `outbox`. @beta */
-  readonly outbox?: OutboxMetrics;
 }
 
 /** The state of this device's outbox. @beta */

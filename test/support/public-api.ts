@@ -208,7 +208,7 @@ function isInSource(node: ts.Node): boolean {
   return !node.getSourceFile().isDeclarationFile;
 }
 
-/** The top-level declaration that contains the node. */
+/** The top-level declaration that contains the node, or the one that merges with such a declaration. */
 function ownerOf(node: ts.Node): ts.Declaration {
-  return ts.findAncestor(node, ({ parent }) => ts.isSourceFile(parent)) as ts.Declaration;
+  return ts.findAncestor(node, ({ parent }) => ts.isSourceFile(parent) || ts.isModuleBlock(parent)) as ts.Declaration;
 }

@@ -7,7 +7,7 @@ import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { OutboxMetrics } from '../../base/metrics-types.ts';
 import { Alarm } from '../../base/util/alarm.ts';
-import { evictedEvent, type EvictedCode } from '../../base/loss-events.ts';
+import { evictedEvent, type EvictedCode } from './outbox-losses.ts';
 import type { Invite } from '../../pals/invite-link.ts';
 import type { HostOutbox } from '../../runtime/host/host-port.ts';
 import type { AppOutbox } from '../../runtime/host/rumors/app-outbox.ts';

@@ -2,6 +2,9 @@
  * The composition root: wires one identity, one store, the network and the agent runtime into a running node, and shuts
  * them down in order. A subclass supplies the extensions. ARCHITECTURE.md describes the layers.
  */
+// The sources need these two, and the compiler leaves both imports out of the declarations.
+import type {} from '../api/added-cases.ts';
+import type {} from '../api/added-members.ts';
 import { openControl } from '#control';
 import { Buffer, nextTurn } from '#platform';
 import { defer, Subject, type Observable } from 'rxjs';

@@ -4,7 +4,7 @@
  * list of peers. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { evictedEvent } from '../../../base/loss-events.ts';
+import { evictedEvent } from './item-losses.ts';
 import { SKEW_MS, type ItemContext } from './item-context.ts';
 import { Shares } from './shares.ts';
 

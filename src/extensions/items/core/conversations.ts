@@ -2,7 +2,7 @@
 import type { AgentEvent, Mark } from '../../../base/agent.ts';
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { missedEvent } from '../../../base/loss-events.ts';
+import { missedEvent } from './item-losses.ts';
 import type { Author } from '../../../marks/define-marks.ts';
 import {
   authorKeys,

@@ -2,7 +2,7 @@
 import type { AgentEvent, Effect, Mark, Wire } from '../../../base/agent.ts';
 import type { RestoreKind } from '../../../base/backup-records.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
-import { evictedEvent, type EvictedCode } from '../../../base/loss-events.ts';
+import { evictedEvent, type EvictedCode } from './item-losses.ts';
 import type { RuledMark } from '../../../marks/mark-schemas.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import type { Origin, Scope, Version } from '../format/item-format.ts';

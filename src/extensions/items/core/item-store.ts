@@ -1,7 +1,7 @@
 /** Stores the newest version of each item, and ends it by a newer head, its expiry or a lack of room. Sans-I/O. */
 import type { Mark } from '../../../base/agent.ts';
 import { readHex, type PeerId, type RumorId } from '../../../base/ids.ts';
-import { evictedEvent } from '../../../base/loss-events.ts';
+import { evictedEvent } from './item-losses.ts';
 import { MAX_TTL_MS } from '../../../marks/keyed-marks.ts';
 import type { EndedItem, EndReason, ItemKey } from '../../../marks/item-types.ts';
 import { declaredHopsOf } from '../format/declared-hops.ts';

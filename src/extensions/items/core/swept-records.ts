@@ -4,7 +4,7 @@
  */
 import type { Effect } from '../../../base/agent.ts';
 import { confirmedTimeAt, DELETION_LAG_MS, hasPassed } from '../../../base/confirmed-time.ts';
-import { evictedEvent } from '../../../base/loss-events.ts';
+import { evictedEvent } from './item-losses.ts';
 import type { ItemContext } from './item-context.ts';
 import { PriorityQueue } from './priority-queue.ts';
 import type { Entry } from './records.ts';

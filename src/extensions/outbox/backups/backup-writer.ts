@@ -3,7 +3,7 @@ import { isConfirmed } from '../../../base/confirmed-clock.ts';
 import type { BackupRecord, BackupSource } from '../../../base/backup-records.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import type { EvictedCode } from '../../../base/loss-events.ts';
+import type { EvictedCode } from '../outbox-losses.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { halfOf } from '../apps/attached-app.ts';
 import { RUMOR_LIFE_MS } from '../core/read-position.ts';

@@ -1,7 +1,7 @@
 /** The parts of the outbox that a registration for push uses, which loads on demand. Types only. */
 import type { Trust } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
-import type { EvictedCode } from '../../../base/loss-events.ts';
+import type { EvictedCode } from '../outbox-losses.ts';
 import type { Whos } from '../../../wrapper/config.ts';
 import type { Audiences } from '../apps/audiences.ts';
 import type { KeeperLinks } from '../relays/keeper-links.ts';

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import type { EvictedCode } from '../../../base/loss-events.ts';
+import type { EvictedCode } from '../outbox-losses.ts';
 import { MAX_FOLLOWED } from '../../keepers/outbox-wire.ts';
 import { MAX_RUNG, PUSH_RING } from '../../keepers/push-wire.ts';
 import type { Audiences } from '../apps/audiences.ts';

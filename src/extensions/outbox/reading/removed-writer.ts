@@ -1,6 +1,6 @@
 /** Reports the messages that were unread in the outbox of a removed device. A thief may have written them. */
 import type { PeerId } from '../../../base/ids.ts';
-import { missedEvent } from '../../../base/loss-events.ts';
+import { missedEvent } from '../outbox-losses.ts';
 import { dataIn } from '../../../marks/payload-cbor-codec.ts';
 import { HEAD_POKE } from '../../../marks/reserved-paths.ts';
 import type { AttachedApp } from '../apps/attached-app.ts';

@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { confirmedNow } from '../../../base/confirmed-clock.ts';
 import { hasPassed } from '../../../base/confirmed-time.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { missedEvent, type MissedCode } from '../../../base/loss-events.ts';
+import { missedEvent, type MissedCode } from '../outbox-losses.ts';
 import { ORDER_WAIT_MS } from '../../../runtime/exchange/reorder-buffer.ts';
 import type { AttachedApp } from '../apps/attached-app.ts';
 import type { BodyUploads } from '../writing/body-uploads.ts';
