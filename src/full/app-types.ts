@@ -7,14 +7,15 @@ import type { StateApp, GossipStore } from '../extensions/replicas/state/state-t
 import type { App, CoreApp, CoreEventsApp } from '../node/api/app-types.ts';
 import type { DeclaredAgent, DeclaredApp } from '../marks/define-agent.ts';
 import type { MarkSchemas } from '../marks/define-marks.ts';
+import type { SchemaTable } from '../marks/mark-schemas.ts';
 import type { GossipEvents, SchemasOf } from '../wrapper/with-gossip.ts';
 import type { GossipStatus } from '../extensions/status/app-status.ts';
 
 /** A running agent under `withGossip`. Its streams of rumors are hot Observables. @category Basics */
-export interface GossipApp<S extends MarkSchemas = MarkSchemas> extends CoreApp<S, GossipStatus>, ItemsApp<S> {}
+export interface GossipApp<S extends SchemaTable = MarkSchemas> extends CoreApp<S, GossipStatus>, ItemsApp<S> {}
 
 /** A running event source under `withGossip`. @category Basics */
-export interface EventsApp<S extends MarkSchemas = MarkSchemas>
+export interface EventsApp<S extends SchemaTable = MarkSchemas>
   extends Omit<GossipApp<S>, 'received$'>, Pick<CoreEventsApp<S>, 'received$'> {}
 
 /** The type of app that `node.run` returns for an agent. @category Advanced */

@@ -15,7 +15,7 @@ export function folderInPackage(): string {
 
 /**
  * @param compilerOptions replace those of tsconfig.json
- * @returns the errors, each as `path:line: TSxxxx text`
+ * @returns the errors, each as `path:line: TSxxxx text`, where the text can have several lines
  */
 export function compileErrors(files: readonly string[], compilerOptions: object = {}): string[] {
   const folder = folderInPackage();
@@ -26,7 +26,7 @@ export function compileErrors(files: readonly string[], compilerOptions: object 
       cwd: ROOT,
       encoding: 'utf8',
     });
-    const found = [...stdout.matchAll(/^(.*)\((\d+),\d+\): error (TS\d+): (.*)$/gm)];
+    const found = [...stdout.matchAll(/^(.*)\((\d+),\d+\): error (TS\d+): (.*(?:\n .*)*)$/gm)];
     // Whatever is no error of a file is one of the compiler.
     if (stdout !== '' && found.length === 0) throw new Error(stdout);
     return found.map(([, path = '', line, code, text]) => `${resolve(ROOT, path)}:${line}: ${code} ${text}`);

@@ -34,6 +34,11 @@ describe('types', () => {
     expect(found).toEqual(claimed);
   });
 
+  test("the error for a handler's wrong parameter names the event and the cause in its third and last line", () => {
+    const lines = errors.find((error) => /everyday\.ts:\d+: TS2769/.test(error))?.split('\n');
+    expect(lines?.slice(2)).toEqual([expect.stringContaining('The method for line does not fit its schema (receive')]);
+  });
+
   test('every file except two claims an error', () => {
     const silent = [...claims].filter(([, claimed]) => claimed.length === 0).map(([name]) => name);
     expect(silent.sort()).toEqual(['compiles.ts', 'marks.fixture.ts']);

@@ -1,13 +1,14 @@
 /** The members that items add to an app's handle. Types only. */
 import type { Observable } from 'rxjs';
 import type { MarkInput, MarkOf, MarkSchemas } from '../../marks/define-marks.ts';
+import type { SchemaTable } from '../../marks/mark-schemas.ts';
 import type { EndedItem, ItemKey, ItemOf, KeyedMarkOf, ReplyMarkOf, ReplyOf } from '../../marks/item-types.ts';
 
 /**
  * The members of an app for its marks with `key`. Without such a mark, each fails with `HEARSAY_NOT_SUPPORTED`.
  * @beta
  */
-export interface ItemsApp<S extends MarkSchemas = MarkSchemas> {
+export interface ItemsApp<S extends SchemaTable = MarkSchemas> {
   /**
    * The current items of a mark, oldest version first. The list and each item stay the same objects until they change.
    * @throws HearsayError `HEARSAY_UNKNOWN_MARK` for a mark without `key`

@@ -4,7 +4,8 @@ import type { Agent, AgentEvent, MarkedData, Publication, Rumor } from '../../ba
 import type { Explanation, Trace } from '../../base/delivery-trace-types.ts';
 import type { RumorId } from '../../base/ids.ts';
 import type { DeclaredAgent, DeclaredApp } from '../../marks/define-agent.ts';
-import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, UnknownData } from '../../marks/define-marks.ts';
+import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, ProofOf, UnknownData } from '../../marks/define-marks.ts';
+import type { SchemaTable } from '../../marks/mark-schemas.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import type { GossipEvents, SchemasOf } from '../../wrapper/with-gossip.ts';
 import type { CoreStatus, CoreStatusSource } from './status-types.ts';
@@ -53,19 +54,19 @@ export interface App extends AsyncDisposable {
  * A received or forwarded rumor: one case per mark, and `gossip-unknown` for a rumor that the app cannot read.
  * @category Agents
  */
-export type HeardRumor<S extends MarkSchemas> =
-  { [M in MarkOf<S>]: Rumor<M, MarkOutput<S, M>> }[MarkOf<S>] | Rumor<'gossip-unknown', UnknownData>;
+export type HeardRumor<S extends SchemaTable> =
+  { [M in MarkOf<S>]: Rumor<M, MarkOutput<S, M>> & ProofOf<S[M]> }[MarkOf<S>] | Rumor<'gossip-unknown', UnknownData>;
 /**
  * A rumor that this app has published, with the subscribers to which it was sent. Its `data` are the value that the
  * agent passed in, so they have the input type of the mark's schema, and not the type that the schema parses them to.
  * @category Agents
  */
-export type PublishedRumor<S extends MarkSchemas> = {
+export type PublishedRumor<S extends SchemaTable> = {
   [M in MarkOf<S>]: Rumor<M, MarkInput<S, M>> & Publication;
 }[MarkOf<S>];
 
 /** A running agent under `withGossip`. Its streams of rumors are hot Observables. @category Basics */
-export interface CoreApp<S extends MarkSchemas = MarkSchemas, Status extends CoreStatus = CoreStatus>
+export interface CoreApp<S extends SchemaTable = MarkSchemas, Status extends CoreStatus = CoreStatus>
   extends App, CoreStatusSource<Status> {
   /**
    * Publishes a message, as `marks.invent` does in a handler. The agent's own handlers do not get it. Resolves once it
@@ -123,12 +124,12 @@ export interface CoreApp<S extends MarkSchemas = MarkSchemas, Status extends Cor
 }
 
 /** A running event source under `withGossip`. @category Basics */
-export interface CoreEventsApp<S extends MarkSchemas = MarkSchemas> extends Omit<CoreApp<S>, 'received$'> {
+export interface CoreEventsApp<S extends SchemaTable = MarkSchemas> extends Omit<CoreApp<S>, 'received$'> {
   /**
    * The events of others that the target got, each once. It has no `gossip-unknown`. If the target is `{}`, events
    * wait on disk while there is no subscriber, and the last ones can come again after a crash.
    */
-  readonly received$: Observable<{ [M in MarkOf<S>]: Rumor<M, MarkOutput<S, M>> }[MarkOf<S>]>;
+  readonly received$: Observable<{ [M in MarkOf<S>]: Rumor<M, MarkOutput<S, M>> & ProofOf<S[M]> }[MarkOf<S>]>;
 }
 
 /** The type of app that `node.run` returns for an agent. @category Advanced */
