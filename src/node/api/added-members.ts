@@ -13,8 +13,8 @@ import type { Schema } from '../../marks/schema-validation.ts';
 declare module '../../base/agent.ts' {
   interface Bowl {
     /**
-     * Set only for an app that runs in a group. `me()` returns the user's id in the group, which other members see as the
-     * author of the user's messages (`heard.by`).
+     * Set only for an app that runs in a group. `me()` returns the user's id in the group, which other members see as
+     * the author of the user's messages (`heard.by`).
      * @beta
      */
     readonly group?: { me(): PeerId };
@@ -45,9 +45,9 @@ declare module '../../base/agent-reports.ts' {
 declare module '../../base/limits.ts' {
   interface Limits {
     /**
-     * Size of one log: an object's calls and checkpoints, or a group's messages, of which its apps get a quarter. The log
-     * and the other saved values together stay within the larger of this limit and `maxSavedBytes`.
-     * The default is 384 MiB where logs stay in RAM, as in a browser, and `maxSavedBytes` if you set only that.
+     * Size of one log: an object's calls and checkpoints, or a group's messages, of which its apps get a quarter. The
+     * log and the other saved values together stay within the larger of this limit and `maxSavedBytes`. The default is
+     * 384 MiB where logs stay in RAM, as in a browser, and `maxSavedBytes` if you set only that.
      * @defaultValue 4 GiB
      * @beta
      */
@@ -71,9 +71,9 @@ declare module '../../marks/define-marks.ts' {
   }
   interface Marks<S extends MarkSchemas> {
     /**
-     * Call it in `onAgent` of an app in a group. If the event says that a message which the agent has heard or published
-     * no longer counts, because its author was removed, this returns that message. It returns `undefined` for any other
-     * event.
+     * Call it in `onAgent` of an app in a group. If the event says that a message which the agent has heard or
+     * published no longer counts, because its author was removed, this returns that message. It returns `undefined` for
+     * any other event.
      * @beta
      */
     revoked(wire: Wire, sign: Sign): Revoked<S> | undefined;
@@ -94,14 +94,14 @@ declare module '../../marks/define-marks.ts' {
 declare module '../../marks/mark-schemas.ts' {
   interface RuledMark<S extends Schema> {
     /**
-     * An own message of this mark causes a push to the friends who get it, and a reply to its recipient if it goes there
-     * directly. It needs `outbox`. Edits, forwarded messages and those under `pass` or in a group cause none.
+     * An own message of this mark causes a push to the friends who get it, and a reply to its recipient if it goes
+     * there directly. It needs `outbox`. Edits, forwarded messages and those under `pass` or in a group cause none.
      * @beta
      */
     readonly notify?: boolean;
     /**
-     * The field of the data that names an item: a string or a number. Publishing the same value again replaces the item.
-     * Nodes keep the current items, and give them to new friends.
+     * The field of the data that names an item: a string or a number. Publishing the same value again replaces the
+     * item. Nodes keep the current items, and give them to new friends.
      * @beta
      */
     readonly key?: string;
