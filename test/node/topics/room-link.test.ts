@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { roomOf } from '../../../src/node/topics/room-link.ts';
 
 const ROOM = 'room-0123456789abcdef0123456789abcdefe4c7';
