@@ -14,7 +14,10 @@ const OPTIONS = { name: 'todos', relay: 'wss://relay.example', keys: ['todos'] }
 
 test('on a server, `share` returns an app that never starts', async () => {
   const { app, invite } = share(OPTIONS);
-  expect([app.status, app.canUndo]).toEqual([{ online: [], unconfirmed: 0, isCaughtUp: false }, false]);
+  expect([app.status, app.canUndo]).toEqual([
+    { connection: 'connecting', online: [], unconfirmed: 0, isCaughtUp: false },
+    false,
+  ]);
   await expect(invite('Bob')).rejects.toMatchObject({ code: 'HEARSAY_NOT_SUPPORTED' });
 });
 
@@ -42,7 +45,7 @@ test.each<[field: string, change: object]>([
 
 describe('the bar', () => {
   const say = textsOf();
-  const status = { online: [], unconfirmed: 0, isCaughtUp: true };
+  const status = { connection: 'alone' as const, online: [], unconfirmed: 0, isCaughtUp: true };
   const calm: Situation = {
     status,
     names: '',
@@ -174,7 +177,7 @@ test.each<[fields: Partial<Situation['status']>, notes: string[], offers: boolea
   [{ isLogFull: true, isRemoved: true }, ['removedBody'], false],
   [{ isLogFull: true, movedBy: { id: 'ann' as PeerId, name: 'Ann', me: false } }, ['moved'], false],
 ])('at the status %j, the bar has the notes %j, and offers a fresh start: %j', (fields, notes, offers) => {
-  const status = { online: [], unconfirmed: 0, isCaughtUp: true, ...fields };
+  const status = { connection: 'alone' as const, online: [], unconfirmed: 0, isCaughtUp: true, ...fields };
   expect([statusNotes(status, false), offersFreshStart(status)]).toEqual([notes, offers]);
 });
 
@@ -184,7 +187,9 @@ test.each<[fields: Partial<Situation['status']>, offers: boolean]>([
   [{ isOutdated: true }, false],
 ])('in a group that has moved, People offers a second start at the status %j: %j', (fields, offers) => {
   const movedBy = { id: 'ann' as PeerId, name: 'Ann', me: true };
-  expect(offersSecondStart({ online: [], unconfirmed: 0, isCaughtUp: true, movedBy, ...fields })).toBe(offers);
+  expect(
+    offersSecondStart({ connection: 'alone', online: [], unconfirmed: 0, isCaughtUp: true, movedBy, ...fields }),
+  ).toBe(offers);
 });
 
 test('a user whose switch awaits an update is not told to ask for a link', () => {

@@ -20,7 +20,7 @@ describe.each(BOTH_ROLES)('Ann on %s, with friends on the other', (_, one, other
     await network.settle(atAnn.say('hello', long), atAnn.app.publish('signed', 'mine'), atBob.say('hi'));
     expect([atAnn.got, atBob.got]).toEqual([['hi'], ['hello', long, `mine by ${ann.id}`]]);
     expect(bob.node.pals.people()).toMatchObject([{ name: 'Ann', isMutual: true }]);
-    expect(atAnn.app.status).toEqual({ online: [{ id: bob.id, name: 'Bob' }], unconfirmed: 0 });
+    expect(atAnn.app.status).toEqual({ connection: 'online', online: [{ id: bob.id, name: 'Bob' }], unconfirmed: 0 });
   });
 
   test('a friend who was away gets her backlog once and in order, also after her restart', async () => {

@@ -7,6 +7,8 @@ import { notKeptFields } from '../groups/attachments/keeper-files.ts';
 import type { GroupUpdate } from '../groups/core/group-update-types.ts';
 import { isKeeperAway } from '../groups/keepers/client/named-keeper-state.ts';
 import { TICK_MS } from '../groups/presence/failure-detector.ts';
+import type { Connectivity } from '../../network/peers/connectivity.ts';
+import type { AppStart } from '../../node/root/extensions-part.ts';
 import type { AppEvents } from '../../node/handles/app-events.ts';
 import { StatusStream, storageFlags } from '../../node/status/status-stream.ts';
 import type { AppStatus } from '../status/app-status.ts';
@@ -23,6 +25,8 @@ export class GroupStatus {
   readonly #app: string;
   readonly #host: InGroupAppHost;
   readonly #clock: Clock;
+  readonly #connectivity: Connectivity;
+  readonly #startedMs: number;
   readonly #events: AppEvents;
   readonly #subscription = new Subscription();
   #entries: UnconfirmedEntries;
@@ -30,9 +34,17 @@ export class GroupStatus {
   #fetched: { isApplied: boolean } | undefined;
   #cancelTick = (): void => undefined;
 
-  constructor(group: GroupHandle, app: string, host: InGroupAppHost, clock: Clock, events: AppEvents) {
+  constructor(
+    group: GroupHandle,
+    app: string,
+    host: InGroupAppHost,
+    { clock, connectivity }: Pick<AppStart, 'clock' | 'connectivity'>,
+    events: AppEvents,
+  ) {
     [this.#group, this.#app, this.#host, this.#clock] = [group, app, host, clock];
     this.#events = events;
+    this.#connectivity = connectivity;
+    this.#startedMs = connectivity.now();
     this.#entries = new UnconfirmedEntries(group, app);
   }
 
@@ -44,14 +56,15 @@ export class GroupStatus {
     this.#subscription.add(group.people$.subscribe(() => this.stream.review()));
     this.#subscription.add(group.online$.subscribe(() => this.watchers.review()));
     this.#subscription.add(group.files.unsentChanged$.subscribe(() => this.stream.review()));
+    this.#subscription.add(this.#connectivity.changes$.subscribe(() => this.stream.review()));
     return this.#tick();
   }
 
   end(): void {
-    this.#subscription.unsubscribe();
     this.#cancelTick();
     this.stream.end();
     this.watchers.end();
+    this.#subscription.unsubscribe();
   }
 
   #readWatchers(): OnlineStatus {
@@ -71,10 +84,12 @@ export class GroupStatus {
     const isIncomplete = shell.core.logProgress.isIncomplete || shell.core.documents.missing.length > 0;
     const isCaughtUp = hasAll && !isIncomplete && !isJoining && people.some(({ me }) => me);
     const progress = isCaughtUp ? undefined : shell.core.logProgress.fetched;
+    const online = people.filter(({ me, online }) => online && !me).map(({ id, name }) => ({ id, name }));
     return {
       ...new AppLogStatus(this.#group).fields,
       ...notKeptFields(refused),
-      online: people.filter(({ me, online }) => online && !me).map(({ id, name }) => ({ id, name })),
+      connection: online.length > 0 ? 'online' : this.#solitude,
+      online,
       unconfirmed: this.#entries.count + this.#host.unlogged + awaited,
       isCaughtUp,
       ...(progress !== undefined && { progress }),
@@ -88,6 +103,10 @@ export class GroupStatus {
       ...this.#events.status,
       ...storageFlags(),
     };
+  }
+
+  get #solitude(): AppStatus['connection'] {
+    return this.#subscription.closed ? 'offline' : this.#connectivity.amongFriends(this.#startedMs);
   }
 
   get #isRemoved(): boolean {

@@ -17,6 +17,7 @@ import { traitsOf } from '../../base/traits.ts';
 import type { Identity } from '../../transport/identity.ts';
 import type { LayeredWrappedObject } from '../replicas/layer/layered-object.ts';
 import type { Session } from '../replicas/layer/session.ts';
+import type { Connectivity } from '../../network/peers/connectivity.ts';
 import type { AppEvents } from '../../node/handles/app-events.ts';
 import type { RunningApp } from '../../node/handles/running-app.ts';
 import type { App } from '../../node/api/app-types.ts';
@@ -33,6 +34,7 @@ export interface InGroupPort {
   readonly host: Pick<Host, 'after' | 'afterOwn' | 'agent' | 'deliver'>;
   readonly random: Random;
   readonly clock: Clock;
+  readonly connectivity: Connectivity;
   run(name: string, agent: Agent, events: AppEvents): Promise<RunningApp>;
 }
 
@@ -104,7 +106,7 @@ async function start(
     throw error;
   });
   const log = new AppLogStatus(group);
-  const status = new GroupStatus(group, name, host, port.clock, events);
+  const status = new GroupStatus(group, name, host, port, events);
   const session = sessionOf(agent);
   if (session !== undefined) {
     session.watchers = status.watchers;

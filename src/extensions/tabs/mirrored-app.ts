@@ -298,7 +298,7 @@ export class MirroredApp implements RovingApp {
   #stopped(): void {
     this.#running = undefined;
     const unconfirmed = Math.max(0, this.#told.unconfirmed - this.#waitingCount);
-    this.#tellStatus({ ...this.#told, online: [], unconfirmed });
+    this.#tellStatus({ ...this.#told, connection: 'connecting', online: [], unconfirmed });
     this.#life.stopped();
   }
 

@@ -33,6 +33,7 @@ import { UntrustedAddressGuard } from './links/untrusted-address-guard.ts';
 import { ConnectionDriver } from './links/connection-driver.ts';
 import { LinkChangeSource } from './overlays/link-change-source.ts';
 import { Overlays } from './overlays/overlays.ts';
+import { Connectivity } from './connectivity.ts';
 import { ConnectionManager } from './connections/connection-manager.ts';
 import { BulkTransfers } from './wire/bulk-transfers.ts';
 import type { RequestHandler } from './wire/fair-requests.ts';
@@ -71,6 +72,7 @@ export class NetworkParts {
   /** Performs the effects of the connection manager. */
   readonly driver: ConnectionDriver;
   readonly overlays: Overlays;
+  readonly connectivity: Connectivity;
   readonly #names: TopicNames;
   readonly #options: NetworkLayerOptions;
   readonly #port: NetworkPartsPort;
@@ -82,6 +84,7 @@ export class NetworkParts {
     const isPal = (peer: PeerId): boolean => this.isPal(peer);
     this.#options = options;
     this.#port = port;
+    this.connectivity = new Connectivity(this, clock);
     const brokers = options.transports?.flatMap((transport) => transport.brokers ?? []) ?? [];
     const bootstrap = new BootstrapNodes(store, (host) => this.guard.trust(host));
     this.bootstrap = bootstrap;
@@ -220,6 +223,7 @@ export class NetworkParts {
         this.directAddresses.hasOnlyUnprovenIpv6(this.addresses.own) && isOverInternet(this.links, peer),
       released: (peer) => this.driver.dispatch({ type: 'Unused', peer }),
       opened: opened ?? ((): void => undefined),
+      reviewed: this.connectivity.changed,
       names: this.#names,
       events,
       isTarget: (peer) => this.isPal(peer),
@@ -256,6 +260,7 @@ export class NetworkParts {
         events.emit({ type: 'bootstrapped', peer, address });
         this.overlays.hostUp(peer);
       },
+      changed: this.connectivity.changed,
       find: (at, sought) => this.router.find(at, sought),
       requestReservation: (peer, call) => {
         const request: ReservationRequest = { peer, call };

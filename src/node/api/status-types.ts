@@ -17,6 +17,13 @@ export interface OnlineStatus {
 /** The status of any app under `withGossip`. @category Basics */
 export interface CoreStatus extends OnlineStatus {
   /**
+   * - `online`: the app exchanges messages with another device.
+   * - `alone`: the relay answers, and nobody else is here.
+   * - `offline`: this node reaches nobody. `explain()` says why.
+   * - `connecting`: it is too early to say, as during the first dials.
+   */
+  readonly connection: 'connecting' | 'online' | 'alone' | 'offline';
+  /**
    * The messages, calls, replies, withdrawals and files that this device has stored, or a target has just emitted, and
    * of which no other device or keeper has confirmed a copy. The count survives a restart. It includes a message that
    * waits for an open network's first neighbour. All messages that still seek a proxy count as one. A confirmation

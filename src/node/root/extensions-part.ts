@@ -85,6 +85,7 @@ export interface AppStart extends Pick<CorePort, 'identity' | 'clock'> {
   amongFriends(): Promise<App>;
   /** Runs an agent for this app that is no app of the user among friends. */
   run(name: string, agent: Agent, events: AppEvents): Promise<RunningApp>;
+  readonly connectivity: NetworkLayer['connectivity'];
   readonly limits: NodeLimits;
   readonly random: Random;
   /** For ids, which must not give their author away. */

@@ -573,6 +573,7 @@ export abstract class NodeCore<Part extends ExtensionsPart> {
       run: (...given) => this.#runTrusted(...given),
       groups: this.part,
       coverage: this.#coverage,
+      connectivity: this.#networkLayer.connectivity,
       mark: (name) => this.#closing === undefined && markApp(this.#store, name),
       personOf: (device) => this.part.personOf(device) ?? device,
       nameOf: (device) => sentName(this.#host, device),

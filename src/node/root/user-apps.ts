@@ -13,7 +13,7 @@ import { FriendsStatus } from '../status/friends-status.ts';
 type StatusPort = ConstructorParameters<typeof FriendsStatus>[3];
 
 export type UserAppsPort = StatusPort &
-  Pick<AppStart, 'identity' | 'clock' | 'limits' | 'random' | 'secureRandom'> & {
+  Pick<AppStart, 'identity' | 'clock' | 'connectivity' | 'limits' | 'random' | 'secureRandom'> & {
     readonly host: Host;
     run(name: string, agent: Agent, events: AppEvents, isOfUser?: boolean): Promise<RunningApp>;
     readonly groups: Pick<ExtensionsPart, 'runApp' | 'finishApps'>;

@@ -503,7 +503,10 @@ describe('a large message that the relay lacks', () => {
   test("shows in the reader's status and explanation until it comes", async () => {
     const { village, ann, bob } = await heldUp();
     await village.come(bob);
-    expect([bob.heard, bob.app.status]).toEqual([['p'], { online: [], unconfirmed: 0, heldUp: 3 }]);
+    expect([bob.heard, bob.app.status]).toEqual([
+      ['p'],
+      { connection: expect.any(String), online: [], unconfirmed: 0, heldUp: 3 },
+    ]);
     expect(await village.until(bob.app.explain())).toMatch(/relay lacks a large message from .*wait: 3/);
     await village.leave(bob);
     await village.startRelay();

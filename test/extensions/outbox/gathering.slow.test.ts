@@ -39,7 +39,7 @@ test('posts and edits share two envelopes within 15 minutes, whoever was linked,
   await post();
   await town.visit(cat, () => cat.post('Cat', 'newer').then(() => town.settle()));
   expect([envelopesOf(hub) - before, await reason(), ann.shown]).toEqual([0, 'gathering', ['Bob', 'new', 'newer']]);
-  expect(hub.app.status).toEqual({ online: [expect.anything()], unconfirmed: 0 });
+  expect(hub.app.status).toEqual({ connection: 'online', online: [expect.anything()], unconfirmed: 0 });
   await town.pass(endMs - town.clock.now());
   expect([envelopesOf(hub) - before, await reason()]).toEqual([2, 'at-keeper']);
   await town.stop(hub, ann);

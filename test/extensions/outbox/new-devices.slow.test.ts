@@ -29,6 +29,7 @@ test.each(['restored', 'linked'] as const)('a %s phone is heard at once, and onl
   await town.come(phone);
   await town.say(phone, 'second');
   expect(phone.app.status).toEqual({
+    connection: expect.any(String),
     online: [],
     unconfirmed: 0,
     ...(how === 'restored' && { unanswered: 1, unansweredBy: [ann.id] }),

@@ -406,7 +406,7 @@ describe('the user can tell', () => {
     await town.say(ann, 'regretted');
     await town.until(town.relay.close());
     await town.pass(5_000);
-    expect(ann.app.status).toEqual({ online: [], unconfirmed: 0, isKeeperAway: true });
+    expect(ann.app.status).toEqual({ connection: expect.any(String), online: [], unconfirmed: 0, isKeeperAway: true });
     await town.until(ann.node.pals.block(bob.id));
     await town.pass(5_000);
     expect(ann.app.status.isSyncing).toBe(true);

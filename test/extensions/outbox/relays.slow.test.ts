@@ -6,7 +6,7 @@ import { named, Relay, Town, Visitor } from './visitors.ts';
 
 const QUOTA_BYTES = 65_536;
 const PHOTO = 'x'.repeat(20_000);
-const AT_REST = { online: [], unconfirmed: 0 };
+const AT_REST = { connection: expect.any(String), online: [], unconfirmed: 0 };
 const reasonOf = ({ app }: Visitor, id: string) => app.explain(id)?.peers[0]?.reason;
 
 /** Ann and Bob, who are friends at these relays, and have never had a link. */

@@ -17,7 +17,7 @@ test('somebody without friends is caught up, until there is a friend to wait for
   const people = new People();
   const [ann, bob] = [await people.node('Ann'), await people.node('Bob')];
   const { app } = await runList(ann);
-  expect(app.status).toEqual({ online: [], unconfirmed: 0, isCaughtUp: true });
+  expect(app.status).toEqual({ connection: 'offline', online: [], unconfirmed: 0, isCaughtUp: true });
   expect(await next(app.status$)).toBe(app.status);
   await Promise.all([people.reaches(app, { isCaughtUp: false }), befriend(ann, bob)]);
   await runList(bob);
@@ -50,7 +50,7 @@ test.each<SharingOptions>([{}, { hops: 2, pass: true }, { hops: 2, pass: 'stem' 
     await first.app.close();
     await add(4);
     const later = await runList(await people.node('Ann', await people.until(crashed(ann))), undefined, options);
-    expect(later.app.status).toEqual({ online: [], unconfirmed: 4, isCaughtUp: false });
+    expect(later.app.status).toEqual({ connection: expect.any(String), online: [], unconfirmed: 4, isCaughtUp: false });
     const { list } = await runList(bob, undefined, options);
     await people.reaches(later.app, { unconfirmed: 0 });
     expect(list.items).toHaveLength(7);
@@ -111,6 +111,7 @@ test('the status of an agent among friends says who is online and what is unconf
   const feed = withGossip({}, { marks: defineMarks({ note: String }) });
   const [app] = [await ann.run('feed', feed), await bob.run('feed', feed)];
   expect(await next(app.status$, ({ online }) => online.length > 0)).toEqual({
+    connection: 'online',
     online: [{ id: bob.id, name: 'Bob' }],
     unconfirmed: 0,
   });
@@ -181,6 +182,7 @@ test.each(['among friends', 'in a group'])(
     const group = where === 'in a group' ? await ann.group('trip') : undefined;
     if (group !== undefined) await people.until(bob.accept(await group.invite()));
     await people.until(bob.close());
+    await people.pass(5_000);
     const emitter = new EventEmitter();
     const app = await ann.run('chat', withGossip(emitter, { events: { line: String } }), group && { in: group });
     const counts: number[] = [];

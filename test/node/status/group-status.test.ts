@@ -25,7 +25,9 @@ test('a sole member is caught up, and each app counts only its own messages', as
   await Promise.all([trip.send('hi'), agent.publish('note', 'a'), agent.publish('note', 'b'), app.call.add('milk')]);
   expect([app.status.unconfirmed, agent.status.unconfirmed]).toEqual([1, 2]);
   await app.close();
-  expect(await all).toEqual([0, 1].map((unconfirmed) => ({ online: [], unconfirmed, isCaughtUp: true })));
+  expect(await all).toEqual(
+    [0, 1].map((unconfirmed) => ({ connection: 'offline', online: [], unconfirmed, isCaughtUp: true })),
+  );
 });
 
 test('a member confirms calls without running the app, and a restart keeps the count', async () => {
@@ -39,7 +41,7 @@ test('a member confirms calls without running the app, and a restart keeps the c
   await people.reaches(app, { online: [], unconfirmed: 2, isCaughtUp: true });
   await people.until(ann.close());
   const later = await again(ann);
-  expect(later.app.status).toEqual({ online: [], unconfirmed: 2, isCaughtUp: false });
+  expect(later.app.status).toEqual({ connection: expect.any(String), online: [], unconfirmed: 2, isCaughtUp: false });
   await again(bob);
   await people.reaches(later.app, { unconfirmed: 0, isCaughtUp: true });
 });

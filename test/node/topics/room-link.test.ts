@@ -24,14 +24,14 @@ test('a link that somebody has saved opens its room in every later release', () 
   expect(roomOf(`https://app.example/#${ROOM}`)).toBe(ROOM);
 });
 
-test('a link opens its room after all that mail, chats and keyboards do to it', () => {
+test('a link opens its room after all that mail, chats and keyboards do to it', async () => {
   const before = fc.constantFrom('', '#', 'https://app.example/room-list/?a=1#', 'Join us (100% fun): <', '“');
   const after = fc.constantFrom('', '.', ')', '>', '%20', '?utm_source=x', ' and be fast', '\r\n', '。', '%');
   const hidden = fc.constantFrom('\u200b', '\u00ad', '\u2060', '\ufeff', '\u200e', '\r\n', ' ', '%E2%80%8B', '%0A');
   const hyphen = fc.constantFrom('-', '%2D', '%2d', '\u2011', '\u2013');
   const whole = fc.constantFrom<(link: string) => string>(String, (link) => link.toUpperCase());
   const pasted = fc.record({ before, after, hyphen, whole, breaks: fc.array(fc.tuple(places, hidden)) });
-  fc.assert(
+  await fc.assert(
     fc.property(rooms, pasted, (room, how) => {
       const letters = [...room].map((letter) => (letter === '-' ? how.hyphen : letter));
       for (const [at, text] of how.breaks) letters[at] += text;
@@ -47,8 +47,8 @@ test('a link opens its room within the query of a redirect, and when a text has 
   expect(roomOf(`[${link}](${link})`)).toBe(ROOM);
 });
 
-test('a link is refused if it is cut off, or if any one character is wrong, missing or swapped with the next', () => {
-  fc.assert(
+test('a link is refused if it is cut off, or if any one character is wrong, missing or swapped with the next', async () => {
+  await fc.assert(
     fc.property(rooms, (room) =>
       [...room].every((letter, at) => {
         const [head, next, tail] = [room.slice(0, at), room.slice(at + 1, at + 2), room.slice(at + 2)];
@@ -65,9 +65,9 @@ test('a link is refused if it is cut off, or if any one character is wrong, miss
   );
 });
 
-test('a text without a room never opens a new one', () => {
+test('a text without a room never opens a new one', async () => {
   const texts = fc.string({ unit: 'binary', minLength: 2 });
-  fc.assert(fc.property(texts, (text) => read(text) === 'HEARSAY_BAD_DATA'));
+  await fc.assert(fc.property(texts, (text) => read(text) === 'HEARSAY_BAD_DATA'));
   expect(read('https://app.example/')).toBe('HEARSAY_BAD_DATA');
 });
 

@@ -7,7 +7,7 @@ import type { SharedPage } from '../share-types.ts';
 export type PageApp = SharedPage['app'];
 type Actions = Omit<SharedPage, 'app'>;
 
-const NOT_STARTED: TabStatus = { online: [], unconfirmed: 0, isCaughtUp: false };
+const NOT_STARTED: TabStatus = { connection: 'connecting', online: [], unconfirmed: 0, isCaughtUp: false };
 
 export class PageHandle {
   readonly page: SharedPage;

@@ -46,6 +46,12 @@ export class BootstrapNodes {
     return [...this.#nodes.values()].some(({ isRefusing }) => isRefusing);
   }
 
+  /** Whether the user has named nodes, and each has failed at its last dial, or has turned this node away. */
+  get haveAllFailed(): boolean {
+    const nodes = [...this.#nodes.values()];
+    return nodes.length > 0 && nodes.every(({ error, isRefusing }) => error !== undefined || isRefusing);
+  }
+
   get(url: string): Readonly<NamedNode> | undefined {
     return this.#nodes.get(url);
   }

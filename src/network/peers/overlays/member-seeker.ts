@@ -16,7 +16,7 @@ import { nameOf } from '../wire/topic-names.ts';
 import type { Seek, Strangers } from './overlay-codec.ts';
 import type { TopicOverlay } from './topic-overlay.ts';
 
-export type SoughtOverlay = Pick<TopicOverlay, 'introduced' | 'isAlone' | 'isLeaf' | 'meet' | 'probe'>;
+export type SoughtOverlay = Pick<TopicOverlay, 'confirmed' | 'introduced' | 'isAlone' | 'isLeaf' | 'meet' | 'probe'>;
 
 export interface MemberSeekerPort {
   readonly clock: Pick<Clock, 'after'>;
@@ -53,6 +53,8 @@ interface AskedHost {
   isDue: boolean;
   /** The topics for which the next Seek asks again. */
   readonly again: Set<string>;
+  /** The topics that were new in the last Seeks, until the host confirms one. */
+  unconfirmed: readonly string[];
 }
 
 /** A peer from a blind introduction, which may be in any topic or none. */
@@ -88,9 +90,13 @@ export class MemberSeeker {
     return [...this.#asked.values()].some(({ readsTags }) => readsTags);
   }
 
-  /** Schedules a new Seek to all hosts, because a topic opened or this node's addresses changed. */
-  seekAnew(): void {
-    for (const host of this.#asked.values()) host.isDue = true;
+  /** Schedules a new Seek to all hosts, because a topic has `opened`, or this node's addresses have changed. */
+  seekAnew(opened?: string): void {
+    for (const host of this.#asked.values()) {
+      host.isDue = true;
+      // The host has not learnt that the topic was closed, and so would see no news in it.
+      if (opened !== undefined && [...host.topics.values()].includes(opened)) host.again.add(opened);
+    }
     this.seek();
   }
 
@@ -126,7 +132,14 @@ export class MemberSeeker {
         .topics()
         .get(host.topics.get(tag) ?? '')
         ?.introduced(from, contacts);
+    if (byTag === true) this.#confirmed(from, host);
     return this.#queue(contacts.map((contact) => ({ contact, isUrgent, dials: 0 }))) ? undefined : 'too-many-strangers';
+  }
+
+  #confirmed(from: PeerId, host: AskedHost): void {
+    const [topics, { unconfirmed }] = [this.#port.topics(), host];
+    host.unconfirmed = [];
+    for (const topic of unconfirmed) topics.get(topic)?.confirmed(from);
   }
 
   dialFailed(peer: PeerId): void {
@@ -170,7 +183,11 @@ export class MemberSeeker {
       leaf: tagsOf((topic) => open.get(topic)?.isLeaf === true),
       again: tagsOf((topic) => asked?.again.has(topic) === true),
     };
-    this.#asked.set(peer, { topics, readsTags: hasTags && asked?.readsTags === true, isDue: false, again: new Set() });
+    const unconfirmed = [...topics].flatMap(([tag, topic]) =>
+      asked?.topics.has(tag) !== true || asked.unconfirmed.includes(topic) ? topic : [],
+    );
+    const readsTags = hasTags && asked?.readsTags === true;
+    this.#asked.set(peer, { topics, readsTags, isDue: false, again: new Set(), unconfirmed });
     this.#port.send(peer, { type: 'Seek', ...(hasTags && { tags }) });
     return true;
   }

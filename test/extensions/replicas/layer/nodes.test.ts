@@ -91,7 +91,12 @@ describe.each(FORMS)('with %s', (form) => {
       await world.settle();
       app.status$.subscribe(({ unconfirmed }) => counts.push(unconfirmed));
       await Promise.resolve(words.add('milk'));
-      expect(app.status).toEqual({ online: [{ id: bob.id, name: 'Bob' }], unconfirmed: 1, isCaughtUp: true });
+      expect(app.status).toEqual({
+        connection: 'online',
+        online: [{ id: bob.id, name: 'Bob' }],
+        unconfirmed: 1,
+        isCaughtUp: true,
+      });
       await world.settle();
       expect(counts).toEqual([0, 1, 0]);
     });

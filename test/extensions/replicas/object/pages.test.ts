@@ -72,7 +72,12 @@ describe('a newcomer', () => {
     expect(new Set(steps.map(({ total }) => total))).toEqual(new Set([300]));
     expect(steps.map(({ done }) => done)).toEqual(steps.map(({ done }) => done).sort((a, b) => a - b));
     expect([steps[0]!.done, steps.length > 5]).toEqual([0, true]);
-    expect(bob.app.status).toEqual({ online: expect.anything(), unconfirmed: 0, isCaughtUp: true });
+    expect(bob.app.status).toEqual({
+      connection: 'online',
+      online: expect.anything(),
+      unconfirmed: 0,
+      isCaughtUp: true,
+    });
     expect(new Set(received.map(({ id }) => id)).size).toBe(300);
     expect(received).toEqual(Array(300).fill(expect.objectContaining({ by: ann.id, src: ann.id, hops: 1 })));
   });

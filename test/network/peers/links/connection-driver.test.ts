@@ -41,6 +41,7 @@ function stage(): {
       disconnect: (_peer, reason) => void log.push(`end ${reason}`),
     },
     found: (_peer, address) => log.push(`found ${address}`),
+    changed: () => undefined,
     find: () => undefined,
     requestReservation: () => log.push('ask for a door'),
     relayAddressesChanged: () => log.push(`doors: ${manager.relayAddresses.join()}`),

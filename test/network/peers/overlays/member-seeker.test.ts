@@ -17,6 +17,7 @@ class Stage {
   readonly topics = new Map<string, SoughtOverlay>();
   readonly seeks: Seek[] = [];
   readonly met: PeerId[] = [];
+  readonly confirmed: string[] = [];
   readonly probed: PeerId[] = [];
   readonly introduced: [topic: string, members: PeerId[]][] = [];
   readonly seeker = new MemberSeeker({
@@ -38,11 +39,12 @@ class Stage {
     this.topics.set(topic, {
       isLeaf,
       isAlone,
+      confirmed: () => this.confirmed.push(topic),
       meet: ({ peer }) => this.met.push(peer),
       probe: ({ peer }) => this.probed.push(peer),
       introduced: (_, contacts) => this.introduced.push([topic, contacts.map(({ peer }) => peer)]),
     });
-    this.seeker.seekAnew();
+    this.seeker.seekAnew(topic);
   }
 
   tell(numbers: number[], more: Partial<Strangers> = {}): string | undefined {
