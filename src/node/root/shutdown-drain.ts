@@ -124,6 +124,7 @@ export class ShutdownDrain {
    */
   finishDeliveries(apps: ReadonlyMap<string, RunningApp>): Promise<void> | undefined {
     const all = [...apps.keys()].flatMap((name) => this.#host.rumors(name) ?? []);
+    for (const rumors of all) rumors.gapWaits.end();
     // A message that is not stored would not come again.
     const suspend = (): void => all.forEach((rumors) => rumors.log && rumors.suspendDeliveries());
     for (const app of apps.values()) if (app.awaitsDeliveries) this.#host.rumors(app.name)?.suspendDeliveries();

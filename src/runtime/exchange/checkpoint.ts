@@ -7,6 +7,7 @@
  *
  *     0  9 × f64  see {@link encodeCheckpoint}
  *    72  the arrays, in the order of {@link ARRAYS}
+ *        the rumors' ages, unless all are 0
  *
  * Numbers have the byte order of the machine. A machine with the other byte order reads a capacity that does not match
  * the checkpoint's size, and skips the checkpoint. Sans-I/O.
@@ -48,7 +49,7 @@ const ARRAYS = [
   ['forwarding', Uint8Array, 1],
 ] as const;
 
-/** The size in bytes of the checkpoint of a rumor table that has room for `capacity` rumors. */
+/** The size in bytes of the checkpoint of a rumor table that has room for `capacity` rumors, without ages. */
 export function checkpointBytes(capacity: number): number {
   return ARRAYS.reduce((sum, [, type, count]) => sum + capacity * count * type.BYTES_PER_ELEMENT, FIELDS_BYTES);
 }
@@ -56,7 +57,7 @@ export function checkpointBytes(capacity: number): number {
 export function encodeCheckpoint({ table, privateTo, columns, offset }: Checkpoint): Uint8Array {
   const { numbers, last, lastRefused, lowest, key } = table;
   const fields = Float64Array.of(numbers.length, last, lastRefused, lowest, ...key, privateTo, columns, offset);
-  const arrays = [fields, ...ARRAYS.map(([name]) => table[name])];
+  const arrays = [fields, ...ARRAYS.map(([name]) => table[name]), ...(table.ages.some(Boolean) ? [table.ages] : [])];
   return concat(arrays.map(({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength)));
 }
 
@@ -70,13 +71,15 @@ export function decodeCheckpoint(bytes: Uint8Array, maxCapacity: number): Checkp
   const buffer = aligned.buffer as ArrayBuffer;
   const fields = new Float64Array(buffer, aligned.byteOffset, FIELDS);
   const [capacity = 0, last, lastRefused, lowest, a, b, privateTo = 0, columns = 0, offset = 0] = fields;
-  if (capacity > maxCapacity || bytes.length !== checkpointBytes(capacity)) return undefined;
+  const agesBytes = bytes.length - checkpointBytes(capacity);
+  if (capacity > maxCapacity || ![0, capacity * Uint16Array.BYTES_PER_ELEMENT].includes(agesBytes)) return undefined;
   const table: Record<string, unknown> = { last, lastRefused, lowest, key: [a, b] };
   let at = aligned.byteOffset + FIELDS_BYTES;
   for (const [name, type, count] of ARRAYS) {
     table[name] = new type(buffer, at, capacity * count);
     at += capacity * count * type.BYTES_PER_ELEMENT;
   }
+  table['ages'] = agesBytes === 0 ? new Uint16Array(capacity) : new Uint16Array(buffer, at, capacity);
   return { table: table as unknown as TableImage, privateTo, columns, offset };
 }
 

@@ -15,7 +15,8 @@
  *     4  u32  the length in bytes of the variable data at the end of the entry
  *     8  Rumor and Offer: 16 bytes of the rumor's id, then its body
  *        Cursor: the position as an f64, then the pal's peer id
- *        Number: the sequence number as an f64, then the rumor's arrival time: u32 seconds and u16 milliseconds
+ *        Number: the sequence number as an f64, then the rumor's arrival time: u32 seconds and u16 milliseconds,
+ *        and then its age as a u16 (rumor-age.ts), unless that is 0
  *
  * Peers reuse columns. So a Cursor entry without a peer id precedes a pal's first one: its position is minus the number
  * of the last rumor before that pal got the column.
@@ -35,8 +36,8 @@ import { giveBack, lend, share } from '../../base/util/buffer-pool.ts';
 import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './rumor-frame-format.ts';
 
 /**
- * Entry kind: the number of the next Rumor, and the second in which it and its successors arrived. Without this entry,
- * a Rumor has the number after that of the previous one.
+ * Entry kind: the number of the next Rumor, and the second and the age at which it and its successors arrived. Without
+ * this entry, a Rumor has the number after that of the previous one.
  */
 const NUMBER = 6;
 /** Entry kind: a pal's cursor, followed by its id. A cursor of -1 ends the pal's durable subscription. */
@@ -59,6 +60,7 @@ const NUMBER_AT = 8;
 /** Entries that releases up to 0.9 wrote have only the second, without the milliseconds after it. */
 const SECOND_BYTES = 4;
 const TIME_BYTES = SECOND_BYTES + 2;
+const TIME_AND_AGE_BYTES = TIME_BYTES + 2;
 
 /** Write buffers start small for quiet apps, and double up to a size that holds a thousand small rumors. */
 const FIRST_BUFFER_BYTES = 4 * 1024;
@@ -136,8 +138,9 @@ export class JournalEntries {
   }
 
   /** Appends a Number entry, which gives the next rumor this number. */
-  number(number: number, second: number, isPublic: boolean, millis: number): void {
-    const at = this.#entry(NUMBER, Number(isPublic), number, TIME_BYTES);
+  number(number: number, second: number, isPublic: boolean, millis: number, age = 0): void {
+    const at = this.#entry(NUMBER, Number(isPublic), number, age === 0 ? TIME_BYTES : TIME_AND_AGE_BYTES);
+    if (age !== 0) this.#view.setUint16(at + ENTRY_BYTES + TIME_BYTES, age, true);
     this.#view.setUint32(at + ENTRY_BYTES, second, true);
     this.#view.setUint16(at + ENTRY_BYTES + SECOND_BYTES, millis, true);
   }
@@ -249,8 +252,8 @@ export interface EntryReader {
   rumor(record: Uint8Array, at: number, reach: number, source: number, isRefused: boolean): void;
   /** A rumor was withdrawn; its number stays empty. */
   skipped(): void;
-  /** A Number entry: the next rumor's number and arrival time, and whether `tell` was `anybody` then. */
-  number(number: number, second: number, isPublic: boolean, millis: number | undefined): void;
+  /** A Number entry: the next rumor's number, arrival time and age, and whether `tell` was `anybody` then. */
+  number(number: number, second: number, isPublic: boolean, millis: number | undefined, age: number): void;
   /** Reports that the remaining hops of a rumor from an earlier journal entry were raised to `reach`. */
   extended(record: Uint8Array, reach: number): void;
   /** The rumors with these numbers, which earlier entries have, are for these people. */
@@ -288,6 +291,7 @@ export function readEntries(part: Uint8Array, reader: EntryReader): void {
         view.getUint32(at + ENTRY_BYTES, true),
         view.getUint16(at + SOURCE_AT, true) === 1,
         length < TIME_BYTES ? undefined : view.getUint16(at + ENTRY_BYTES + SECOND_BYTES, true),
+        length < TIME_AND_AGE_BYTES ? 0 : view.getUint16(at + ENTRY_BYTES + TIME_BYTES, true),
       );
     else if (length === 0)
       reader.reassigned(view.getUint16(at + SOURCE_AT, true), -view.getFloat64(at + NUMBER_AT, true));

@@ -6,6 +6,8 @@ import { OWN_DEVICES } from '../../base/address-book.ts';
 import type { ConfirmedTime } from '../../base/confirmed-time.ts';
 import { PeerProgress, type Peer } from './peer.ts';
 import type { Readers } from './rumor-readers.ts';
+import { RECENT_SECONDS } from '../../base/delivery-order.ts';
+import { msOfAge } from './rumor-age.ts';
 import { Forwarding, type RumorTable } from './rumor-table.ts';
 
 /** An anonymous `RumorTable.source`: this node or a pal. Under proxy passing, the sender could reveal the author. */
@@ -183,13 +185,26 @@ export class PeerTable {
   }
 
   /** Like {@link lacks}, but also for a subscriber without a backlog, for whom the log retains nothing. */
-  isDue({ id, hasBacklog, isSubscriber, cursor, column }: Peer, slot: number): boolean {
+  isDue(peer: Peer, slot: number): boolean {
+    const { id, hasBacklog, isSubscriber, cursor, column } = peer;
     const rumors = this.#rumors;
-    if (!hasBacklog && !isSubscriber) return false;
+    if (!hasBacklog && (!isSubscriber || this.isTooOldFor(peer, slot))) return false;
     if (rumors.numbers[slot]! <= cursor || rumors.source[slot] === column + 1) return false;
     return (
       rumors.forwarding[slot] !== Forwarding.never && !rumors.isStoredAt(slot, column) && this.reachFor(id, slot) > 0
     );
+  }
+
+  /**
+   * Whether the rumor was no longer recent when a peer without a backlog subscribed. One that has arrived since is old
+   * only by the age that it came with, so neither a slow link nor a step of the clock keeps it from a subscriber.
+   */
+  isTooOldFor({ hasBacklog, subscribedMs, sending }: Peer, slot: number): boolean {
+    const rumors = this.#rumors;
+    const ageMs = msOfAge(rumors.ages[slot]!);
+    const recentMs = 1_000 * RECENT_SECONDS;
+    if (hasBacklog || ageMs <= (rumors.numbers[slot]! > sending.openedAt ? recentMs : 0)) return false;
+    return rumors.arrivedMs(slot) - ageMs < subscribedMs - recentMs;
   }
 
   /** Whether any pal, apart from the outbox, lacks the rumor. */
@@ -281,12 +296,13 @@ export class PeerTable {
     return Infinity;
   }
 
-  #isUnsent({ id, column }: Peer, slot: number): boolean {
+  #isUnsent(peer: Peer, slot: number): boolean {
     const rumors = this.#rumors;
     return (
       rumors.forwarding[slot] !== Forwarding.never &&
-      rumors.peerReach(slot, column) === 0 &&
-      this.reachFor(id, slot) > 0
+      rumors.peerReach(slot, peer.column) === 0 &&
+      this.reachFor(peer.id, slot) > 0 &&
+      !this.isTooOldFor(peer, slot)
     );
   }
 

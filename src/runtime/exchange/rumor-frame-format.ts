@@ -4,7 +4,7 @@
  *
  *     0  u8   kind: 1 Rumor, 2 Offer, 3 Lost, 4 Want, 5 Ack
  *     1  u8   hops: how much further the receiver may forward the rumor
- *     2  u16  flags: bit 0 is `LAST_HOP`
+ *     2  u16  flags: bit 0 is `LAST_HOP`, and the others are the rumor's age (rumor-age.ts)
  *     4  u32  length: the bytes of the body. An Ack or a Lost has its count here instead, and ends after it
  *     8  16 B the first half of the rumor's id
  *    24  body: a byte with the length of the mark, the mark, the payload. Only a Rumor has one
@@ -36,6 +36,11 @@ export const ACK_DELAY_MS = 1_000;
  * sender gives a hop back.
  */
 export const LAST_HOP = 0x100;
+
+/** The age of a Rumor or an Offer, which the writer takes as part of its `hops`. */
+export function ageFlags(age: number): number {
+  return age << 9;
+}
 
 export const HOPS_AT = 1;
 export const SOURCE_AT = 2;
@@ -96,6 +101,10 @@ export class RumorFrameReader {
 
   get isLastHop(): boolean {
     return (this.view.getUint16(this.at + HOPS_AT, true) & LAST_HOP) !== 0;
+  }
+
+  get age(): number {
+    return this.view.getUint16(this.at + SOURCE_AT, true) >> 1;
   }
 
   get idAt(): number {

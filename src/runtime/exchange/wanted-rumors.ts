@@ -2,6 +2,7 @@
  * The pull side of the exchange: tracks rumors that peers offered and this node is missing. It asks one peer at a time,
  * and the next after a timeout. Sans-I/O.
  */
+import type { Birth } from '../../base/delivery-order.ts';
 import type { Peer } from './peer.ts';
 import { keyOf, type RumorFrameReader } from './rumor-frame-format.ts';
 
@@ -30,6 +31,8 @@ export interface Wanted {
   untilMs: number;
   /** Whether it took a Want. Otherwise it was pushed, and only waits for its turn. */
   isRequested: boolean;
+  /** By the ages in the offers so far. */
+  birth: Birth | undefined;
   /** The rumor's number once it has arrived; 0 if no peer has it any more; `undefined` while it is wanted. */
   number: number | undefined;
 }
@@ -133,6 +136,7 @@ export class WantedRumors {
       next: 0,
       untilMs: 0,
       isRequested: false,
+      birth: undefined,
       number: undefined,
     };
     this.#byId.set(wanted.key, wanted);

@@ -30,10 +30,10 @@ test('a rewind takes all three positions back, and none forward', () => {
 
 test('a new subscription resumes at the cursor, in a new window', () => {
   const peer = palAt(3);
-  peer.startSending(3);
+  peer.startSending(3, 0);
   peer.lookedBefore(6);
   peer.noteSent(5, 1);
-  peer.startSending(8);
+  peer.startSending(8, 0);
   expect([peer.next, peer.sentTo, peer.sending.sent, peer.sending.openedAt]).toEqual([4, 5, 0, 8]);
 });
 

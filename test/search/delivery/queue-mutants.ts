@@ -162,7 +162,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'part-forgets-sender': {
     fault: "A dropped friend's waiting lines escape a later block.",
     rows: ['block', 'part', 'handler=slow'],
-    changes: [[EXCHANGE, 'this.#senders.release(peer, this.#handedOnDisk)', 'this.#senders.forget(peer)']],
+    changes: [[EXCHANGE, 'this.#senders.release(peer, this.handedOnDisk)', 'this.#senders.forget(peer)']],
   },
   'edited-line-readdressed': {
     fault: 'A line whose data `outgoing` has changed gets the readers of that later moment.',
@@ -217,12 +217,12 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'blocked-follower-forgotten': {
     fault: "A blocked follower's waiting lines reach a slow agent after a crash.",
     rows: ['block', 'handler=slow', 'unsigned'],
-    changes: [[EXCHANGE, 'this.#senders.save(this.#handed)', NOTHING]],
+    changes: [[EXCHANGE, 'this.#senders.save(this.handed)', NOTHING]],
   },
   'failed-write-forgets-sender': {
     fault: "A blocked stranger's waiting lines reach the app if the write of their dropping fails.",
     rows: ['block', 'handler=slow', 'open'],
-    changes: [[EXCHANGE, 'Math.min(this.#handed, this.evictedDeliveries.savedTo)', 'this.#handed']],
+    changes: [[EXCHANGE, 'Math.min(this.handed, this.evictedDeliveries.savedTo)', 'this.handed']],
   },
   'observed-answer-adds-hop': {
     fault: 'Under `durable: false`, a restart gives a line that an Observable has saved another hop.',
