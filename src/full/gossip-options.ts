@@ -4,7 +4,7 @@ import type { ObjectOptions } from '../extensions/replicas/object/object-types.t
 import type { StateOptions } from '../extensions/replicas/state/state-types.ts';
 import type { MarkSchemas } from '../marks/define-marks.ts';
 import type { KnownOptions } from '../marks/mark-schemas.ts';
-import type { EventSchemas } from '../wrapper/events/event-marks.ts';
+import type { EventSchemas, RuledEvent } from '../wrapper/events/event-marks.ts';
 import type { InPlaceMethods } from '../extensions/replicas/in-place/method-types.ts';
 import type { Interceptors } from '../wrapper/intercept/operator-types.ts';
 import type { Methods } from '../extensions/replicas/object/options.ts';
@@ -33,7 +33,7 @@ export type OptionsOf<T, E, Access, InPlace, M, Given, By extends boolean, State
 } & If<
   E,
   Only<EventsOptions<E extends EventSchemas ? NoInfer<E> : EventSchemas>> & {
-    readonly events: NoInfer<KnownOptions<E>>;
+    readonly events: NoInfer<KnownOptions<E, RuledEvent>>;
   },
   If<
     Access,

@@ -9,7 +9,11 @@ export const UNKNOWN_SENDER = '0'.repeat(64) as PeerId;
 /** The hook of an item or a reply, which is listed only once `incoming` has let it through. */
 export const LET_THROUGH: unique symbol = Symbol('letThrough');
 
-export type Fact = Extract<Sign, { type: 'fact' }> & { readonly [LET_THROUGH]?: (message: MarkedData) => boolean };
+export type Fact = Extract<Sign, { type: 'fact' }> & {
+  /** Set for an event in an open network. */
+  readonly ageMs?: number;
+  readonly [LET_THROUGH]?: (message: MarkedData) => boolean;
+};
 
 export const ON_PUBLISH: unique symbol = Symbol('onPublish');
 export const ON_MESSAGE: unique symbol = Symbol('onMessage');

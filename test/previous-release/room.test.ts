@@ -1,6 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
+import { EventEmitter } from 'node:events';
+import * as z from 'zod';
 import { chatOf, type Chat } from './apps.ts';
-import { BOTH_ROLES, MixedNetwork, type Release } from './mixed-network.ts';
+import { BOTH_ROLES, MixedNetwork, type Device, type Release } from './mixed-network.ts';
 
 describe.each(BOTH_ROLES)('at a relay on %s', (_, one, other) => {
   async function room() {
@@ -23,6 +25,29 @@ describe.each(BOTH_ROLES)('at a relay on %s', (_, one, other) => {
     const [dan, eve] = [await join(one, 'Dan'), await join(other, 'Eve')];
     const heard = [ann, bob, cat, dan, eve].map(({ got }) => got.toSorted().join(''));
     expect(heard).toEqual(['bc', 'ac', 'ab', 'abc', 'abc']);
+  });
+
+  test('members of both releases get all events of each other in order, also after a restart of their author', async () => {
+    const { network, enter } = await room();
+    const events = { line: z.string(), signed: { schema: z.string(), signed: true } } as const;
+    const open = async (device: Device) => {
+      const [emitter, got] = [new EventEmitter(), [] as string[]];
+      for (const mark of Object.keys(events)) emitter.on(mark, (text: string) => got.push(text));
+      const agent = device.release.withGossip(emitter, { events, hops: 7, hear: 'anybody', tell: 'anybody' });
+      const app = await device.run('room', agent);
+      await network.settle();
+      const say = (...texts: string[]) => texts.map((text, at) => app.publish(at % 2 ? 'signed' : 'line', text));
+      return { device, got, say };
+    };
+    const [ann, bob] = [await open(await enter(one, 'Ann')), await open(await enter(other, 'Bob'))];
+    await network.settle(...ann.say('a1', 'a2', 'a3'), ...bob.say('b1', 'b2'));
+    await ann.device.stop();
+    await network.settle(...(await open(await ann.device.start())).say('a4', 'a5'));
+    await ann.device.stop();
+    const newcomers = [await open(await enter(one, 'Cat')), await open(await enter(other, 'Dan'))];
+    const of = (author: string, got: string[]): string => got.filter((text) => text.startsWith(author)).join(' ');
+    expect([bob, ...newcomers].map(({ got }) => of('a', got))).toEqual(Array(3).fill('a1 a2 a3 a4 a5'));
+    expect([ann, ...newcomers].map(({ got }) => of('b', got))).toEqual(Array(3).fill('b1 b2'));
   });
 
   test('members of both releases exchange the bytes of a topic', async () => {

@@ -109,10 +109,10 @@ export class Inbox implements LogGate {
     this.#takenMs = clock.now();
     this.#lastTrial = host.saved().get(TRIAL_KEY) as Trial | undefined;
     const lost: Effect[] = [];
-    for (const { number, message, blockEpoch } of restoreMessages(host.saved(), marks)) {
-      this.#lastNumber = number;
-      if (message === undefined) lost.push(forget(keyOf(number)));
-      else this.#push({ number, message, blockEpoch, bytes: sizeOf(message.data), onDisk: 'whole', isRestored: true });
+    for (const { message, ...fields } of restoreMessages(host.saved(), marks)) {
+      this.#lastNumber = fields.number;
+      if (message === undefined) lost.push(forget(keyOf(fields.number)));
+      else this.#push({ ...fields, message, bytes: sizeOf(message.data), onDisk: 'whole', isRestored: true });
     }
     if (lost.length > 0) this.#report(laggedEvent('no-listener', { count: lost.length }));
     this.#commit(lost);
@@ -143,7 +143,8 @@ export class Inbox implements LogGate {
       return false;
     }
     this.#lastNumber += 1;
-    const waiting = { number: this.#lastNumber, message, blockEpoch: blockEpochOf(this.#host) };
+    const sentMs = message.ageMs === undefined ? undefined : this.#context.clock.now() - message.ageMs;
+    const waiting = { number: this.#lastNumber, message, blockEpoch: blockEpochOf(this.#host), sentMs };
     const isSaved = this.#host.isStored && needsListener(message);
     const saving = isSaved ? saveMessage(waiting, this.#host.isDiscreet(), this.#context.marks) : undefined;
     const onDisk = saving === undefined ? 'nothing' : saving.isWhole ? 'whole' : 'count';
@@ -234,10 +235,12 @@ export class Inbox implements LogGate {
   /** Each message is checked at its turn, since the listener of an earlier one may block its sender. */
   #handOver(queue: Queue): void {
     const entry = this.#shift(queue);
-    const { number, message, isRestored } = entry;
+    const { number, isRestored, sentMs } = entry;
+    const nowMs = this.#context.clock.now();
+    const message = sentMs === undefined ? entry.message : { ...entry.message, ageMs: Math.max(0, nowMs - sentMs) };
     const attempts = isRestored ? this.#attemptsOf(number) : 0;
     this.#heard.add(queue.mark);
-    this.#takenMs = this.#context.clock.now();
+    this.#takenMs = nowMs;
     if (isRestored) this.#trial = undefined;
     let taken: Promise<void> | void = undefined;
     if (attempts >= MAX_CRASHES) this.#report(poisonEvent(attempts, { id: message.id }, message.src));

@@ -20,12 +20,14 @@ interface Content {
   readonly bytes?: Uint8Array;
 }
 
-type SavedMessage = Omit<Rumor, 'data'> & Content & Pick<Waiting, 'blockEpoch'>;
+type SavedMessage = Omit<Rumor, 'data'> & Content & Pick<Waiting, 'blockEpoch' | 'sentMs'>;
 
 export interface Waiting {
   readonly number: number;
   readonly message: Rumor;
   readonly blockEpoch: number;
+  /** Set for a message with an age, which grows while it waits. */
+  readonly sentMs?: number | undefined;
 }
 
 export interface Restored extends Omit<Waiting, 'message'> {
@@ -37,14 +39,15 @@ export function keyOf(number: number): string {
   return `${PREFIX}${number}`;
 }
 
-/** @param isDiscreet under `pass`, the disk names no sender */
+/** @param isDiscreet under `pass`, the disk names no sender and no time */
 export function saveMessage(
-  { number, message: { id, mark, data, hops, src, by, person }, blockEpoch }: Waiting,
+  { number, message: { id, mark, data, hops, src, by, person }, blockEpoch, sentMs }: Waiting,
   isDiscreet: boolean,
   marks: MarkCodec,
 ): { readonly effect: Effect; readonly isWhole: boolean } {
   const content = contentOf(data, (input) => isCopy(parsed(marks, mark, input)?.data, data));
-  const saved = { id, mark, hops, src: isDiscreet ? UNKNOWN_SENDER : src, by, person, blockEpoch, ...content };
+  const origin = isDiscreet ? { src: UNKNOWN_SENDER } : { src, sentMs };
+  const saved = { id, mark, hops, ...origin, by, person, blockEpoch, ...content };
   return { effect: save(keyOf(number), saved), isWhole: content.form !== 'lost' };
 }
 
@@ -61,10 +64,10 @@ export function restoreMessages(saved: ReadonlyMap<string, unknown>, marks: Mark
 }
 
 export function restoreMessage(key: string, value: unknown, marks: MarkCodec): Restored {
-  const { form, bytes, blockEpoch, ...fields } = value as SavedMessage;
+  const { form, bytes, blockEpoch, sentMs, ...fields } = value as SavedMessage;
   const found = form === 'input' ? parsed(marks, fields.mark, dataIn(bytes)) : { data: dataIn(bytes) };
   const message = form === 'lost' ? undefined : found && { ...fields, ...found };
-  return { number: Number(key.slice(PREFIX.length)), message, blockEpoch };
+  return { number: Number(key.slice(PREFIX.length)), message, blockEpoch, sentMs };
 }
 
 /** @param isMadeOf whether the schema makes the data of an input */

@@ -23,6 +23,9 @@ export const SUBSCRIBER_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/goss
 export const CURSOR_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/gossip/cursor/', isPeerId);
 /** The wires of the watches that skip a backlog, and the keys of the unblocks for which that is done. */
 export const SKIP_NAMES: PrefixedNames<PeerId> = new PrefixedNames(`${SKIP_PATH}/`, isPeerId);
+/** The keys of the newest places of an open network's authors. */
+export const AUTHOR_KEYS: PrefixedNames<string> = new PrefixedNames('/~/gossip/author/', isText);
+export const OWN_STREAM_KEYS = { signed: '/~/gossip/stream/signed', unsigned: '/~/gossip/stream/unsigned' } as const;
 const PALS_TIMERS = new PrefixedNames('/~/gossip/retry/pals/', isPalsList);
 const HEAR_TIMERS = new PrefixedNames('/~/gossip/retry/hear/', isPeerId);
 const EMBARGO_TIMERS = new PrefixedNames('/~/gossip/embargo/', isRumorId);
@@ -67,6 +70,10 @@ export function timerOf(wire: Wire): Timer | undefined {
   const leaving = LEAVE_TIMERS.subjectOf(wire);
   if (leaving !== undefined) return { of: 'leave', id: leaving };
   return wire === OVERLAY_TIMER ? { of: 'overlay' } : undefined;
+}
+
+function isText(text: unknown): text is string {
+  return typeof text === 'string';
 }
 
 function isPalsList(text: unknown): text is PalsList {

@@ -15,6 +15,11 @@ export const GOSSIP_PATH = new RegExp(
 );
 
 export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
+  'It only shortens a wait for order, or lets a late event through. The tests of `wrapper/room` reach it.': [
+    'author-order MAX_AUTHORS',
+    'delivery-cursor MAX_READ_AHEAD',
+    'event-place MAX_COUNT MAX_PAUSE_MS',
+  ],
   'It refuses a call or an option, and the caller gets the error.': [
     'config MAX_PASS_WAIT_MS',
     'device-link-server MAX_REQUESTS',
