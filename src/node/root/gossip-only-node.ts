@@ -19,7 +19,7 @@ import { startCore } from './start-core.ts';
 import type { Prepare } from './open-storage.ts';
 import { savedInvites } from './waiting-invites.ts';
 
-const [GROUPS, ME] = ['groups', 'hearsay/me'];
+const [GROUPS, ME, OUTBOX] = ['groups', 'hearsay/me', 'hearsay/outbox'];
 
 /**
  * The built-in agents of a full node. Any saved value but the harmless ones may decide whom the user trusts: a block
@@ -37,6 +37,12 @@ export const refuseGroupData: Prepare = async ({ store, dir }) => {
   for (const { agent, harmless, holds } of BUILT_IN)
     if ((await store.scanAgent(agent, (key) => harmless.test(key))).includes(false)) throw refusal(holds);
   if ((await savedInvites(store)).some(({ group }) => group !== undefined)) throw refusal('an invite to a group');
+  // Its messages wait at relays, where no block or parting of this node would reach them.
+  if (store.agents.includes(OUTBOX) && (await store.scanAgent(OUTBOX, () => true)).length > 0)
+    throw extensionRefusal(
+      field,
+      `This \`${field}\` holds an outbox, which only a start with \`keepers\` and without \`outbox\` erases.`,
+    );
 };
 
 /** Runs under each built-in name, so that no app saves there. It knows no group's invite. */

@@ -1,6 +1,7 @@
 /** Whole nodes with `outbox: true`, of which no two are online together unless a test says so. */
 import { describe, expect, test } from '@jest/globals';
 import { defineMarks, withGossip, type GossipStatus, type HearsayNode } from '../../../src/index.ts';
+import { createNode as createCoreNode } from '../../../src/gossip.ts';
 import { checkNodeOptions } from '../../../src/full/check-node-options.ts';
 import { HOLD_MS } from '../../../src/extensions/outbox/core/read-position.ts';
 import { MAX_GREETING_BYTES } from '../../../src/extensions/outbox/writing/greeting.ts';
@@ -364,6 +365,23 @@ describe('the option', () => {
       await town.visit(one);
     }
     expect([bob.got, storedAt(town)]).toMatchObject([[], { stores: 0 }]);
+  });
+
+  test('is refused by a node of `hearsay/gossip` until it is erased, since a block there would not reach it', async () => {
+    const town = await new Town().startRelay();
+    const [ann] = await town.line(['ann', 'bob']);
+    await town.visit(ann, () => ann.chat.say('hello'));
+    const openCore = async (): Promise<void> => {
+      const transports = [town.network.memory.transport('ann')];
+      await (await createCoreNode({ ...ann.remains, transports })).close();
+    };
+    await expect(openCore()).rejects.toMatchObject({
+      code: 'HEARSAY_NOT_SUPPORTED',
+      message: expect.stringMatching(/holds an outbox.*without `outbox`.*from 'hearsay'/),
+    });
+    ann.options = {};
+    await town.visit(ann);
+    await openCore();
   });
 
   test('lifts `seenRetentionMs`, since a copy can outlast it in an outbox', async () => {
