@@ -22,6 +22,18 @@ export interface WsTransportOptions {
   /** TLS settings for `wss`. Listening needs `cert` and `key`. For dials, `ca` replaces the usual authorities. */
   readonly tls?: { readonly cert?: Pem; readonly key?: Pem; readonly ca?: Pem };
   /**
+   * HTTP headers for a private relay, by its URL. Only the dials of that relay carry them, with its circuits and its
+   * standby connections. A function is called for each dial, so it can renew a session.
+   * @example wsTransport({ headers: { 'wss://app.example/relay': { cookie: `session=${session}` } } })
+   */
+  readonly headers?: Readonly<
+    Record<
+      string,
+      | Readonly<Record<string, string>>
+      | (() => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>)
+    >
+  >;
+  /**
    * The most sockets that one listening address holds at once.
    * @defaultValue 1,024 (about three times the default of 256 links and 64 half-open ones)
    */

@@ -11,6 +11,7 @@ import type { WsTransportOptions } from './options.ts';
 
 const KNOWN: readonly (keyof WsTransportOptions)[] = [
   'tls',
+  'headers',
   'page',
   'origins',
   'proxies',
