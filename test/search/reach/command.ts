@@ -55,13 +55,15 @@ async function search(values: Values, pool: ReachPool): Promise<readonly number[
     values.plan === undefined ? seedsIn(seeds).map(draw) : [JSON.parse(readFileSync(values.plan, 'utf8')) as Plan];
   const waiting = plans.values();
   const failed: number[] = [];
-  const sums = { duties: 0, cpuMs: 0 };
+  const sums = { duties: 0, checked: 0, superseded: 0, cpuMs: 0 };
   async function work(): Promise<void> {
     for (const plan of waiting) {
       if (mutant !== undefined && failed.length > 0) return;
       const { outcome, cpuMs } = await pool.run({ ...plan, isLogged, isEarlier, mutant });
       if (outcome === undefined) continue;
       sums.duties += outcome.duties;
+      sums.checked += outcome.order.checked;
+      sums.superseded += outcome.order.superseded;
       sums.cpuMs += cpuMs;
       outcome.lines.forEach(print);
       const { violation } = outcome;
@@ -76,7 +78,8 @@ async function search(values: Values, pool: ReachPool): Promise<readonly number[
   const ends = await Promise.allSettled(Array.from({ length: processes }, work));
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
   const each = Math.round(sums.cpuMs / plans.length);
-  print(`${failed.length} of ${plans.length} fail. ${sums.duties} duties. ${each} ms of CPU each.`);
+  const order = `${sums.checked} lines in order, ${sums.superseded} superseded`;
+  print(`${failed.length} of ${plans.length} fail. ${sums.duties} duties. ${order}. ${each} ms of CPU each.`);
   return failed;
 }
 

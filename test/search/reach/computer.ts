@@ -23,10 +23,15 @@ export class Computer extends Host {
   node: HearsayNode | undefined;
   isOpen = false;
   readonly id: string;
+  readonly isEarlier: boolean;
   readonly heard = new Set<string>();
+  /** The lines that its apps have reported as `superseded`. */
+  superseded = 0;
   /** By topic. */
   readonly neighbours = new Map<string, Set<string>>();
   onEvent: (event: NodeEvent) => void = () => undefined;
+  /** Called at the first delivery of each line of an app. */
+  onLine: (text: string) => void = () => undefined;
   readonly #internet: Internet;
   readonly #release: typeof present;
   readonly #seed = machine.fill(new Uint8Array(32));
@@ -39,12 +44,17 @@ export class Computer extends Host {
     super(plan, internet.hosts.length);
     internet.hosts.push(this);
     this.#internet = internet;
-    this.#release = isEarlier || plan.isEarlier === true ? earlier : present;
+    this.isEarlier = isEarlier || plan.isEarlier === true;
+    this.#release = this.isEarlier ? earlier : present;
     this.id = this.#release.identityFromSeed(this.#seed).id;
   }
 
   get isOn(): boolean {
     return this.node !== undefined;
+  }
+
+  get hasFriends(): boolean {
+    return (this.node?.pals.targets().length ?? 0) > 0;
   }
 
   get url(): string {
@@ -156,9 +166,13 @@ export class Computer extends Host {
   }
 
   async #run(node: HearsayNode, name: string, config: object): Promise<void> {
-    const emitter = new EventEmitter().on('line', (text: string) => void this.heard.add(text));
+    const emitter = new EventEmitter().on('line', (text: string) => {
+      if (!this.heard.has(text)) this.onLine(text);
+      this.heard.add(text);
+    });
     const agent = this.#release.withGossip(emitter, { events: { line: { schema: String } }, ...config });
     const app = await machine.time.until(node.run(name, agent));
+    app.events$.subscribe(({ value }) => void (this.superseded += Number(value === 'superseded')));
     this.#publishers.set(name, (text) => app.publish('line', text));
   }
 

@@ -16,6 +16,6 @@ test.each(Object.entries(MUTANTS).map(([name, mutant]) => ({ name, ...mutant }))
   'the search of reach notices if $fault',
   async ({ name, plan }) => {
     const { outcome } = await pool.run({ ...(typeof plan === 'number' ? draw(plan) : WRITTEN[plan]), mutant: name });
-    expect(outcome?.violation?.kind).toMatch(/^(left-out|split|friends-apart|invite|private-dial|starved)$/);
+    expect(outcome?.violation?.kind).toMatch(/^(left-out|split|friends-apart|invite|private-dial|starved|order)$/);
   },
 );

@@ -130,6 +130,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [[CONNECTIONS, 'this.#wantsRelay(peer, link.address)', 'this.#relays.size < 2 && this.#mayRelay(known)']],
     plan: 27,
   },
+  'no-order': {
+    fault: 'a reader delivers a line behind a later one of its author',
+    changes: [['../wrapper/room/open-events.ts', 'this.#authors.isSuperseded(place, birth, now)', 'false']],
+    plan: 'twoPasts',
+  },
 };
 
 /** The worker sets `globalThis.mutant` for each job. */

@@ -1,5 +1,6 @@
-/** Runs one plan, up to the first pair that the manual connects and the nodes do not. */
+/** Runs one plan, up to the first pair that the manual connects and the nodes do not, or a line out of order. */
 import { machine } from '../machine/machine.ts';
+import { AuthorOrder } from './author-order.ts';
 import { Computer } from './computer.ts';
 import { Internet } from './internet.ts';
 import { mayDial, Oracle } from './oracle.ts';
@@ -16,6 +17,8 @@ const STALL_MS = 8_000;
 const CALLABLE_MS = { roam: 5_000, renumber: 40_000 };
 const RECONNECT_ROUND_TRIPS = 10;
 const MAX_AUTHORS = 6;
+/** These members of each app also write before each step, so that links begin and end amid their lines. */
+const TALKERS = 2;
 
 export interface RunOptions {
   readonly isLogged?: boolean;
@@ -27,6 +30,8 @@ export interface Outcome {
   readonly plan: Plan;
   readonly violation: { readonly kind: string; readonly text: string; readonly step: number } | undefined;
   readonly duties: number;
+  /** The deliveries whose order was checked, and the lines that came too late for it. */
+  readonly order: { readonly checked: number; readonly superseded: number };
   readonly lines: readonly string[];
 }
 
@@ -46,6 +51,7 @@ class Run {
   readonly #internet: Internet;
   readonly #computers: readonly Computer[];
   readonly #oracle: Oracle<Computer>;
+  readonly #order = new AuthorOrder();
   readonly #lines: string[] = [];
   /** Their users have given them an invite, which names private addresses. */
   readonly #guests = new Set<HostPlan>();
@@ -70,15 +76,32 @@ class Run {
   async toEnd(): Promise<Outcome> {
     for (const step of this.#plan.steps) {
       this.#log('step', step);
+      await this.#talk();
       await this.#take(step).catch((error: Error) => this.#broke('call-fails', `${error.stack}`));
       if (this.#violation !== undefined) break;
       this.#step += 1;
     }
-    const outcome = { plan: this.#plan, violation: this.#violation, duties: this.#duties, lines: this.#lines };
+    const superseded = this.#computers.reduce((sum, one) => sum + one.superseded, 0);
+    const order = { checked: this.#order.checked, superseded };
+    const outcome = { plan: this.#plan, violation: this.#violation, duties: this.#duties, order, lines: this.#lines };
     machine.uncaught = () => undefined;
     for (const computer of this.#internet.hosts as Computer[]) computer.kill();
     await machine.time.pass(1);
     return outcome;
+  }
+
+  async #talk(): Promise<void> {
+    for (const topic of this.#topics.filter((name) => name.startsWith('app')))
+      for (const author of this.#authorsOf(topic).slice(0, TALKERS)) author.say(topic, this.#order.next(topic, author));
+    await machine.time.pass(0);
+  }
+
+  get #topics(): readonly string[] {
+    return [...new Set(this.#plan.hosts.flatMap((host) => Object.keys(host.topics)))];
+  }
+
+  #authorsOf(topic: string): readonly Computer[] {
+    return this.#computers.filter(({ isOpen, plan }) => isOpen && (plan.topics[topic] ?? 'hear') !== 'hear');
   }
 
   async #take(step: Step): Promise<void> {
@@ -126,7 +149,7 @@ class Run {
     for (let ms = 0; ms < PATIENCE_MS && left.length > 0; ms += 1_000) {
       if (ms % LINE_EVERY_MS === 0)
         for (const [key, { topic, author }] of new Map(left.map((duty) => [keyOf(duty), duty]))) {
-          const text = `${key} ${machine.time.nowMs}`;
+          const text = this.#order.next(topic, author);
           texts.set(key, [...(texts.get(key) ?? []), text]);
           author.say(topic, text);
         }
@@ -144,9 +167,8 @@ class Run {
   }
 
   #dutiesNow(): readonly Duty[] {
-    const topics = [...new Set(this.#plan.hosts.flatMap((host) => Object.keys(host.topics)))];
-    const inTopics = topics.flatMap((topic) => {
-      const authors = this.#computers.filter(({ isOpen, plan }) => isOpen && (plan.topics[topic] ?? 'hear') !== 'hear');
+    const inTopics = this.#topics.flatMap((topic) => {
+      const authors = this.#authorsOf(topic);
       const chosen = authors.filter((_, index) => index % Math.ceil(authors.length / MAX_AUTHORS) === 0);
       return chosen.flatMap((author) =>
         this.#oracle.audience(topic, author).map((reader) => ({ topic, author, reader })),
@@ -270,6 +292,10 @@ class Run {
   #newComputer(plan: HostPlan): Computer {
     const computer = new Computer(plan, this.#internet, this.#options.isEarlier);
     computer.onEvent = (event) => this.#log(plan.name, event);
+    computer.onLine = (text) => {
+      const fault = this.#order.heard(computer, text);
+      if (fault !== undefined) this.#broke('order', fault);
+    };
     return computer;
   }
 

@@ -25,6 +25,13 @@ export function planOf(hosts: readonly HostPlan[], steps: readonly Step[], setUp
   return { seed: 1, setUp, latencyMs: 20, hosts, steps: [...steps, { do: 'check' }] };
 }
 
+/** Bob's release hands on the member's first line as a new one, after the member has stopped offering it. */
+function twoPasts(): Plan {
+  const [bob, cat] = [user('Bob', 'public', 1, { isEarlier: true }), user('Cat', 'public', 2)];
+  const after = (minutes: number, host: HostPlan): Step[] => [{ do: 'wait', ms: minutes * 60_000 }, ...arrive(host)];
+  return planOf([MEMBER, bob, cat], [...arrive(MEMBER), ...after(8, bob), ...after(3, cat)]);
+}
+
 /** 40 pages wait at a node, which then opens their app. */
 function lateOpening(way: Way): Plan {
   const topics = { app: way === 'tell' ? 'hear' : 'both' } as const;
@@ -80,6 +87,7 @@ function calledBeforeOwnDial(): Plan {
 }
 
 export const WRITTEN = {
+  twoPasts: twoPasts(),
   calledBeforeOwnDial: calledBeforeOwnDial(),
   lateMember: lateOpening('both'),
   lateFeed: lateOpening('tell'),
