@@ -13,6 +13,10 @@ export interface Traits {
   readonly hasOnlyItems: boolean;
   /** Starts to verify the signatures inside a payload, ahead of `readRumor`. */
   readonly preverify: (mark: Mark, payload: Uint8Array, bowl: Bowl) => readonly Promise<void>[];
+  /** It has the option `presence`. */
+  readonly hasPresence: boolean;
+  /** Whether this event has `reply`. */
+  readonly isRequest: (mark: Mark) => boolean;
   /** The marks with the option `notify`. */
   readonly notifyingMarks: readonly Mark[];
   /** The option of `withGossip`, with which the agent needs an outbox. */
@@ -55,6 +59,8 @@ export const PLAIN_TRAITS: Traits = {
   hasItems: false,
   hasOnlyItems: false,
   preverify: () => [],
+  hasPresence: false,
+  isRequest: () => false,
   notifyingMarks: [],
   passWaitMs: undefined,
   awaitsPals: true,

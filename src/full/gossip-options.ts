@@ -4,6 +4,7 @@ import type { ObjectOptions } from '../extensions/replicas/object/object-types.t
 import type { StateOptions } from '../extensions/replicas/state/state-types.ts';
 import type { MarkSchemas } from '../marks/define-marks.ts';
 import type { KnownOptions } from '../marks/mark-schemas.ts';
+import type { Schema } from '../marks/schema-validation.ts';
 import type { EventSchemas, RuledEvent } from '../wrapper/events/event-marks.ts';
 import type { InPlaceMethods } from '../extensions/replicas/in-place/method-types.ts';
 import type { Interceptors } from '../wrapper/intercept/operator-types.ts';
@@ -21,7 +22,8 @@ import type {
 export interface GossipOptions<S extends MarkSchemas = MarkSchemas> extends SharingOptions, CoreGossipOptions<S> {}
 
 /** The options of `withGossip` for an emitter, an EventTarget, a Subject or an {@link EventPort}. @category Basics */
-export interface EventsOptions<E extends EventSchemas = EventSchemas> extends SharingOptions, CoreEventsOptions<E> {}
+export interface EventsOptions<E extends EventSchemas = EventSchemas, Presence extends Schema = Schema>
+  extends SharingOptions, CoreEventsOptions<E, Presence> {}
 
 /** The options of the form that they name, so that a compiler error is about that form. */
 export type OptionsOf<T, E, Access, InPlace, M, Given, By extends boolean, State> = {

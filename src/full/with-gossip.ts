@@ -8,6 +8,7 @@ import type { GossipObject, ObjectOptions } from '../extensions/replicas/object/
 import type { GossipStore, StateOptions } from '../extensions/replicas/state/state-types.ts';
 import type { DeclaredAgent } from '../marks/define-agent.ts';
 import type { MarkSchemas } from '../marks/define-marks.ts';
+import type { Schema } from '../marks/schema-validation.ts';
 import {
   expectArguments,
   wrap,
@@ -50,10 +51,10 @@ import { stateForm } from '../extensions/replicas/state/state-form.ts';
  * await node.run('chat', withGossip(emitter, { events: { chat: z.string() }, hops: 2 }));
  * emitter.emit('chat', 'hello');
  */
-export function withGossip<const E extends EventSchemas, Shapes = unknown>(
+export function withGossip<const E extends EventSchemas, Shapes = unknown, Presence extends Schema = Schema>(
   target: EventsTarget<NoInfer<E>>,
-  options: EventsOptions<E> & { readonly events: EventAudiences<E, Shapes> },
-): GossipEvents<EventMarks<E>>;
+  options: EventsOptions<E, Presence> & { readonly events: EventAudiences<E, Shapes> },
+): GossipEvents<EventMarks<E>, Presence>;
 /**
  * Shares a store. Its actions run once, as before, and their changes travel. Call it where the store is created.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, or `HEARSAY_BAD_DATA` naming a value that cannot be shared

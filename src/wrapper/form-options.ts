@@ -6,7 +6,7 @@ import type { FormName, SharingOptions } from './option-types.ts';
 const SHARING = ['hops', 'hear', 'tell', 'pass', 'passWaitMs', 'durable', 'maxHops', 'pinConfig', 'pinAudience'];
 const INTERCEPTORS = ['outgoing', 'incoming', 'accept'];
 const FORMS: Readonly<Record<FormName, readonly string[]>> = {
-  events: ['events', ...INTERCEPTORS],
+  events: ['events', 'presence', ...INTERCEPTORS],
   marks: ['marks', ...INTERCEPTORS],
   state: [
     'state',

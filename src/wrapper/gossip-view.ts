@@ -3,14 +3,21 @@ import type { WhyNot } from '../base/delivery-trace-types.ts';
 import type { PeerId, RumorId } from '../base/ids.ts';
 import type { GossipConfig } from './config.ts';
 import type { HeldRoute } from './core/held-rumors.ts';
+import type { Member } from './room/member-types.ts';
 import {
   CONFIG_PEEK,
   HELD_PEEKS,
   HOLDING_PEEK,
   LATEST_PEEK,
   REFUSAL_PEEKS,
+  ROOM_PEEK,
   type LatestMessage,
 } from './saved/peek-paths.ts';
+
+interface RoomView {
+  readonly members: readonly Member[];
+  readonly unconfirmed: number;
+}
 
 /** Each member reads the agent's present state, at a path that peek-paths.ts explains. */
 export class GossipView {
@@ -31,6 +38,10 @@ export class GossipView {
 
   get latest(): LatestMessage | undefined {
     return this.#agent?.peek(LATEST_PEEK) as LatestMessage | undefined;
+  }
+
+  get room(): RoomView | undefined {
+    return this.#agent?.peek(ROOM_PEEK) as RoomView | undefined;
   }
 
   refusal(peer: PeerId): WhyNot | undefined {

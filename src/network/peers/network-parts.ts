@@ -27,6 +27,7 @@ import { BootstrapFailures } from './addresses/bootstrap-failures.ts';
 import { BootstrapNodes } from './addresses/bootstrap-nodes.ts';
 import { BrokerAddresses } from './addresses/broker-addresses.ts';
 import { DirectAddresses } from './addresses/direct-addresses.ts';
+import { MemberContacts } from './addresses/member-contacts.ts';
 import type { NetworkLayerOptions } from './network-layer-options.ts';
 import { comesFrom, isOverInternet } from './links/link-origin.ts';
 import { UntrustedAddressGuard } from './links/untrusted-address-guard.ts';
@@ -72,6 +73,7 @@ export class NetworkParts {
   /** Performs the effects of the connection manager. */
   readonly driver: ConnectionDriver;
   readonly overlays: Overlays;
+  readonly contacts: MemberContacts;
   readonly connectivity: Connectivity;
   readonly #names: TopicNames;
   readonly #options: NetworkLayerOptions;
@@ -116,7 +118,7 @@ export class NetworkParts {
       isNear: (peer) => this.isNear(peer),
       isAtAppRelay: (address) => this.guard.isAtAppRelay(address),
       send: (peer, record) => this.router.record(peer, record),
-      renewed: (record) => this.overlays.recordChanged(record),
+      renewed: (record) => this.#recordChanged(record),
     });
     this.directAddresses = new DirectAddresses(config, () => {
       this.#announce();
@@ -156,6 +158,7 @@ export class NetworkParts {
     this.holePuncher = this.#makeHolePuncher();
     this.driver = this.#makeDriver();
     this.overlays = this.#makeOverlays();
+    this.contacts = new MemberContacts(this, port.discovers);
   }
 
   /** Whether our user added that peer. */
@@ -276,6 +279,11 @@ export class NetworkParts {
 
   ownAddresses(): readonly string[] {
     return [...this.directAddresses.direct, ...this.connections.relayAddresses, ...this.brokerAddresses.all];
+  }
+
+  #recordChanged(record: Uint8Array): void {
+    this.overlays.recordChanged(record);
+    this.contacts.recordChanged();
   }
 
   #announce(): void {

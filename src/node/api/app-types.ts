@@ -6,7 +6,9 @@ import type { RumorId } from '../../base/ids.ts';
 import type { DeclaredAgent, DeclaredApp } from '../../marks/define-agent.ts';
 import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, ProofOf, UnknownData } from '../../marks/define-marks.ts';
 import type { SchemaTable } from '../../marks/mark-schemas.ts';
+import type { InputOf, OutputOf, Schema } from '../../marks/schema-validation.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
+import type { Members } from '../../wrapper/room/member-types.ts';
 import type { GossipEvents, SchemasOf } from '../../wrapper/with-gossip.ts';
 import type { CoreStatus, CoreStatusSource } from './status-types.ts';
 
@@ -123,8 +125,41 @@ export interface CoreApp<S extends SchemaTable = MarkSchemas, Status extends Cor
   explain(id: string): Explanation | undefined;
 }
 
+type RequestOf<S> = { [M in keyof S & string]: S[M] extends { readonly reply: Schema } ? M : never }[keyof S & string];
+type ReplyOf<Event> = Event extends { readonly reply: infer Reply extends Schema } ? OutputOf<Reply> : never;
+
+/** Presence and requests, in a room and among friends. @category Basics */
+export interface RoomCalls<S extends SchemaTable = MarkSchemas, Presence extends Schema = Schema> {
+  /**
+   * Lists this node among the members, with this value in place of the last, until the app closes. Call it as often as
+   * you like: the others get the newest value, 20 times a second at most. It needs the option `presence`.
+   * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE` above 1 KiB, `HEARSAY_BAD_CONFIG` without `presence`,
+   *   `HEARSAY_CLOSED`
+   */
+  present(value: InputOf<Presence>): Promise<void>;
+  /**
+   * Emits who is here at once, and after each change: in a room all members, and otherwise the connected friends. Only
+   * those who have called {@link present} are listed. It fails without the option `presence`.
+   */
+  readonly members$: Observable<Members<OutputOf<Presence>>>;
+  /**
+   * Sends an event with `reply` to one connected friend or member, and resolves with the result of their handler.
+   * Nothing is stored, and the handler runs at most once. `outgoing` and `incoming` see neither message.
+   * @throws the signal's reason, or HearsayError `HEARSAY_REFUSED` with an {@link AskRefusal} as its `value`,
+   *   `HEARSAY_TIMEOUT` after 30 s, `HEARSAY_UNKNOWN_MARK`, `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`,
+   *   `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`
+   */
+  ask<M extends RequestOf<S>>(
+    id: string,
+    event: M,
+    data: MarkInput<S, M>,
+    options?: { readonly signal?: AbortSignal | undefined },
+  ): Promise<ReplyOf<S[M]>>;
+}
+
 /** A running event source under `withGossip`. @category Basics */
-export interface CoreEventsApp<S extends SchemaTable = MarkSchemas> extends Omit<CoreApp<S>, 'received$'> {
+export interface CoreEventsApp<S extends SchemaTable = MarkSchemas, Presence extends Schema = Schema>
+  extends Omit<CoreApp<S>, 'received$'>, RoomCalls<S, Presence> {
   /**
    * The events of others that the target got, each once. It has no `gossip-unknown`. If the target is `{}`, events
    * wait on disk while there is no subscriber, and the last ones can come again after a crash.
@@ -134,8 +169,8 @@ export interface CoreEventsApp<S extends SchemaTable = MarkSchemas> extends Omit
 
 /** The type of app that `node.run` returns for an agent. @category Advanced */
 export type CoreAppOf<A extends Agent> =
-  A extends GossipEvents<infer S>
-    ? CoreEventsApp<S>
+  A extends GossipEvents<infer S, infer Presence>
+    ? CoreEventsApp<S, Presence>
     : WithDeclared<A, SchemasOf<A> extends infer S extends MarkSchemas ? CoreApp<S> : App>;
 type WithDeclared<A, Handle> =
   A extends DeclaredAgent<infer P, infer R> ? Omit<Handle, 'poke' | 'peek'> & DeclaredApp<P, R> : Handle;

@@ -12,12 +12,12 @@ import type {
   WrappedObject,
 } from '../../base/agent.ts';
 import { expectText } from '../../base/argument-checks.ts';
-import { HearsayError } from '../../base/errors.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
 import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Explanation, Trace } from '../../base/delivery-trace-types.ts';
 import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { Host } from '../../runtime/host/host.ts';
-import { isRumorId } from '../../base/ids.ts';
+import { isPeerId, isRumorId } from '../../base/ids.ts';
 import { expectItems, GOSSIP_ITEMS_MARK, itemEffect, type ItemCommand } from '../../marks/item-commands.ts';
 import type { ItemKey } from '../../marks/item-types.ts';
 import {
@@ -25,6 +25,8 @@ import {
   GOSSIP_CONFIG_MARK,
   GOSSIP_PUBLISH_MARK,
   NOT_ACCEPTED,
+  PRESENT_MARK,
+  QUESTION_MARK,
   SOURCE_PATH,
 } from '../../marks/reserved-paths.ts';
 import type { AppMetrics } from '../../base/metrics-types.ts';
@@ -33,11 +35,14 @@ import { missedEvent } from '../../base/loss-events.ts';
 import { traitsOf, type Traits } from '../../base/traits.ts';
 import { GossipView } from '../../wrapper/gossip-view.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
+import type { Member, Members, Presented } from '../../wrapper/room/member-types.ts';
+import { Question } from '../../wrapper/room/question.ts';
 import { CONFIG_PEEK, ITEMS_PEEKS, REPLIES_PEEK } from '../../wrapper/saved/peek-paths.ts';
 import type { App, CoreApp } from '../api/app-types.ts';
 import type { CoreStatus } from '../api/status-types.ts';
 import type { AppEvents } from './app-events.ts';
 import { ReceivedReaders, withLive, type NodeParts } from './received-readers.ts';
+import { expectPresence, signalIn, withChanges, wrongCall } from './room-calls.ts';
 import { partsOf } from '../../wrapper/intercept/intercepted.ts';
 import { needsUnemittedCount, UnemittedCount } from './unemitted-count.ts';
 import { callsOf } from './replicated-method-stubs.ts';
@@ -82,6 +87,7 @@ const GOSSIP_APP = {
   reply: true,
   remove: true,
 } as const;
+const EVENTS_APP = { ...GOSSIP_APP, present: true, members$: true, ask: true } as const;
 const OBJECT_APP = { ...SHARING_APP, call: true } as const;
 
 /** The config that a group reports. Its messages reach all members, however many hops away they are. */
@@ -143,6 +149,9 @@ export class RunningApp implements App {
   readonly replies$: Observable<unknown> = this.#followed(() => this.replies());
   readonly #ended = new Subject<unknown>();
   readonly ended$: Observable<unknown> = this.#ended.asObservable();
+  readonly members$: Observable<Members> = withChanges(this.#followed(() => this.#members()));
+  /** The latest value of `present`, which a restarted agent has lost. */
+  #presented: Presented | undefined;
   #isChangeDue = false;
   readonly #closed: () => void;
   readonly #counters = new BoundedCounters();
@@ -155,6 +164,8 @@ export class RunningApp implements App {
   /** Whether a close waits for a running handler. */
   readonly awaitsDeliveries: boolean;
   readonly #hasItems: boolean;
+  readonly #hasPresence: boolean;
+  readonly #isRequest: Traits['isRequest'];
   readonly #snapshot: Traits['snapshot'];
   #flushing: Promise<void> | undefined;
 
@@ -173,6 +184,8 @@ export class RunningApp implements App {
     this.#intercepts = traits.intercepts;
     this.awaitsDeliveries = traits.awaitsDeliveries;
     this.#hasItems = traits.hasItems;
+    this.#hasPresence = traits.hasPresence;
+    this.#isRequest = traits.isRequest;
     this.#snapshot = traits.snapshot;
     this.call = this.#wrapped && callsOf(this.#wrapped, this);
     this.#host = port.host;
@@ -187,6 +200,8 @@ export class RunningApp implements App {
   }
 
   publish(mark: string, data: unknown, hops?: number): Promise<void> {
+    if (this.#isRequest(mark))
+      return Promise.reject(wrongCall(mark, `\`${mark}\` has \`reply\`, so send it with \`app.ask\`.`));
     return this.poke(GOSSIP_PUBLISH_MARK, this.publication(mark, data, hops));
   }
 
@@ -194,6 +209,28 @@ export class RunningApp implements App {
   publication(mark: string, given: unknown, hops: number | undefined): FactEffect {
     const data = this.#snapshot === undefined ? given : this.#snapshot({ mark, data: given });
     return { type: 'fact', paths: [SOURCE_PATH], mark, data, ...(hops !== undefined && { hops }) };
+  }
+
+  async present(value: unknown): Promise<void> {
+    expectPresence(this.#hasPresence);
+    const presented = { value: copyPlain(value) };
+    await this.poke(PRESENT_MARK, presented);
+    this.#presented = presented;
+  }
+
+  #members(): readonly Member[] {
+    expectPresence(this.#hasPresence);
+    return new GossipView(this).room?.members ?? [];
+  }
+
+  async ask(id: string, mark: string, data: unknown, options?: { readonly signal?: AbortSignal }): Promise<unknown> {
+    expect(isPeerId(id), 'id', 'to be the id of a friend or a member', id);
+    expectText('event', mark);
+    if (!this.#isRequest(mark))
+      throw wrongCall(mark, `\`app.ask\` needs an event with a reply, as in \`${mark}: { schema, reply }\`.`);
+    const question = new Question(id, mark, this.#snapshot?.({ mark, data }), signalIn(options));
+    if (!question.isSettled) this.poke(QUESTION_MARK, question).catch((error: unknown) => question.fail(error));
+    return question.reply;
   }
 
   items(mark: string): unknown {
@@ -232,7 +269,7 @@ export class RunningApp implements App {
     expectItems(this.name, this.#hasItems);
   }
 
-  #followed(read: () => unknown): Observable<unknown> {
+  #followed<T>(read: () => T): Observable<T> {
     return this.changed$.pipe(startWith(undefined), map(read), distinctUntilChanged());
   }
 
@@ -296,6 +333,7 @@ export class RunningApp implements App {
   /** The object that `node.run` returns, which exposes only the public members. */
   get facade(): App {
     if (!this.gossips) return facadeOf<App>(this, APP);
+    if (this.#snapshot !== undefined) return facadeOf<Pick<RunningApp, keyof typeof EVENTS_APP>>(this, EVENTS_APP);
     return this.call === undefined
       ? facadeOf<Pick<RunningApp, keyof typeof GOSSIP_APP>>(this, GOSSIP_APP)
       : facadeOf<Pick<RunningApp, keyof typeof OBJECT_APP>>(this, OBJECT_APP);
@@ -375,6 +413,8 @@ export class RunningApp implements App {
 
   restarted(): void {
     this.#readers?.restarted();
+    // The poke waits behind the restart. It fails only if the app closes.
+    if (this.#presented) this.poke(PRESENT_MARK, { ...this.#presented, isRepeat: true }).catch(() => undefined);
   }
 
   noteWriting(effects: readonly Effect[], change: 1 | -1): void {

@@ -149,8 +149,8 @@ export abstract class NodeCore<Part extends ExtensionsPart> {
       opened: () => this.#nearby.topicOpened(),
       whyOffline: this.#gate.whyOffline,
     });
-    this.#host.connect(this.#networkLayer.router, this.#networkLayer.sources, this.#networkLayer.overlays);
-    const { router } = this.#networkLayer;
+    const { router, sources, overlays, contacts } = this.#networkLayer;
+    this.#host.connect(router, sources, overlays, contacts);
     this.#drain = new ShutdownDrain(this.#host, clock, options.limits.closeTimeoutMs, (peer) =>
       router.barrier(peer, () => undefined),
     );

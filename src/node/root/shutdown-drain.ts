@@ -166,6 +166,15 @@ export class ShutdownDrain {
     return this.whileShrinking((done) => void Promise.all(passing.map(handOver)).then(done));
   }
 
+  /** Waits for the acknowledgements of private lines. Their apps report those that are left. */
+  #awaitLines(apps: ReadonlyMap<string, RunningApp>): Promise<void> | undefined {
+    const isDone = ({ name }: RunningApp): boolean => !new GossipView(this.#host.agent(name)?.runner).room?.unconfirmed;
+    const doneOf = (app: RunningApp): Promise<void> =>
+      firstValueFrom(app.changed$.pipe(filter(() => isDone(app))), { defaultValue: undefined });
+    const waits = [...apps.values()].filter((app) => !isDone(app)).map(doneOf);
+    return waits.length === 0 ? undefined : this.atMost((done) => void Promise.all(waits).then(done));
+  }
+
   /** Flushes all apps. Each reports its unacknowledged rumors and its unsent facts as `undelivered`. */
   async drain(apps: ReadonlyMap<string, RunningApp>): Promise<void> {
     const report = (name: string, peer: PeerId, count: number, what: string): void => {
@@ -176,6 +185,8 @@ export class ShutdownDrain {
     if (handing !== undefined) await handing;
     for (const [name, left] of await this.flushAll([...apps.keys()]))
       for (const [peer, count] of left) report(name, peer, count, 'not acknowledged');
+    const lines = this.#awaitLines(apps);
+    if (lines !== undefined) await lines;
     const behind = (name: string): readonly Subscriber[] => this.#host.agent(name)?.subscriptions.behind ?? [];
     const sent = [...apps.keys()].flatMap(behind).map((one) => new Promise<void>((done) => one.afterBacklog(done)));
     if (sent.length > 0) await this.atMost((done) => void Promise.all(sent).then(done));

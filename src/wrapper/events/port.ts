@@ -35,6 +35,8 @@ export interface Port {
   /** @param note called with an object that the target hands back, before it does */
   dispatch(event: Message, note: (token: object) => void): unknown;
   ended?(item: EndedItem): unknown;
+  /** Whether `dispatch` gives the result of a handler of this event. */
+  hasResult?(mark: Mark): boolean;
   /** Whether the app is certain to have no listener for this event. */
   isUnheard?(mark: Mark): boolean;
 }

@@ -1,6 +1,6 @@
 /** Queues the deliveries that an agent makes to itself, as from the quarantine. A suspect one passes the guard. */
 import { asyncContext } from '#platform';
-import type { Effect, MarkedData } from '../../../base/agent.ts';
+import type { Effect, MarkedData, Wire } from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { poisonEvent } from '../../../base/loss-events.ts';
 import type { DiskGate } from '../state/disk-gate.ts';
@@ -19,6 +19,10 @@ export function pokeToSelf(command: MarkedData, our: PeerId, src?: PeerId, answe
   const isDelivery = src !== undefined;
   const context = isDelivery ? undefined : asyncContext();
   return { handler: 'onPoke', command, bytes: 0, src: src ?? our, isDelivery, context, ...(answer && { answer }) };
+}
+
+export function nudgeOf(wire: Wire, our: PeerId): AgentInput {
+  return { handler: 'onAgent', wire, sign: { type: 'fact', mark: 'nudge', data: null }, bytes: 0, src: our };
 }
 
 export function deliverToSelf(
