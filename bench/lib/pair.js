@@ -38,7 +38,7 @@ async function startNats() {
  * @param {string | undefined} profile
  */
 export async function startPair(system, answers, profile) {
-  const nats = system === 'jetstream' ? await startNats() : undefined;
+  const nats = ['jetstream', 'nats'].includes(system) ? await startNats() : undefined;
   /** @returns {Child<RequestEnd>} */
   const startEnd = () => new Child(new URL('request-end.js', import.meta.url), profile);
   const [answering, asking] = [startEnd(), startEnd()];

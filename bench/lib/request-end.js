@@ -61,6 +61,29 @@ const SYSTEMS = {
   hearsay: async (setup) => startBot(await importBuild(), setup),
   baseline: async (setup) => startBot(await importBaseline(), setup),
 
+  /** An event with `reply`, between two friends. */
+  async ask({ got, offer }) {
+    const [{ createNode, handlers, withGossip }, z] = await Promise.all([importBuild(), import('zod')]);
+    const node = await createNode({ dir: temporaryFolder(), listen: 'ws://127.0.0.1:0', ...durabilityOption() });
+    const target = handlers({ echo: (/** @type {string} */ text) => text }, { request: { receive: 'echo' } });
+    const events = { request: { schema: z.string(), reply: z.string() } };
+    const app = await node.run('bot', withGossip(target, { events }));
+    if (offer !== undefined) await node.pals.redeem(offer.invite);
+    return {
+      offer: { invite: await node.pals.invite(), id: node.id },
+      send: (text) => app.ask(offer.id, 'request', text).then(got),
+      close: () => node.close(),
+    };
+  },
+
+  async nats({ got, offer, broker }) {
+    const link = await (await import('@nats-io/transport-node')).connect({ servers: broker });
+    if (offer === undefined) link.subscribe('echo', { callback: (_, message) => void message.respond(message.data) });
+    await link.flush();
+    const send = (/** @type {string} */ text) => link.request('echo', text).then((reply) => got(reply.string()));
+    return { offer: 'echo', send };
+  },
+
   /** Each end has a stream in files, and a durable consumer that acknowledges each message. */
   async jetstream({ got, offer, broker }) {
     const [{ connect }, { jetstream, jetstreamManager }] = await Promise.all([

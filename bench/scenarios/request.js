@@ -26,9 +26,9 @@ async function warmPair(system, requests, profile) {
 export const scenario = {
   name: 'request',
   about:
-    'One process sends a request of 100 bytes, another answers it, and then the next request follows. The time is that of both ways, and CPU that of both ends and any server. hearsay runs `handlers` with zod and an `audience`, and each end writes to its journal. `jetstream` is NATS with streams in files, and consumers that acknowledge each message. Both sync before they confirm, unless `--durability process` is given. `socket.io` and `ws` store nothing. Only hearsay encrypts.',
+    'One process sends a request of 100 bytes, another answers it, and then the next request follows. The time is that of both ways, and CPU that of both ends and any server. hearsay runs `handlers` with zod and an `audience`, and each end writes to its journal. `jetstream` is NATS with streams in files, and consumers that acknowledge each message. Both sync before they confirm, unless `--durability process` is given. The others store nothing: `ask` is hearsay with `app.ask`, and `nats` a request of NATS without JetStream. Only hearsay encrypts.',
   folder: 'none',
-  systems: ['hearsay', 'jetstream', 'socket.io', 'ws'],
+  systems: ['hearsay', 'jetstream', 'ask', 'nats', 'socket.io', 'ws'],
   headline: 'micros.p50',
   columns: [
     { name: 'micros.p50', title: 'p50 µs', digits: 0, spread: true },

@@ -1,8 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { EventEmitter } from 'node:events';
+import { firstValueFrom } from 'rxjs';
 import * as z from 'zod';
 import { chatOf, type Chat } from './apps.ts';
-import { BOTH_ROLES, MixedNetwork, type Device, type Release } from './mixed-network.ts';
+import { BOTH_ROLES, MixedNetwork, today, type Device, type Release } from './mixed-network.ts';
 
 describe.each(BOTH_ROLES)('at a relay on %s', (_, one, other) => {
   async function room() {
@@ -63,4 +64,28 @@ describe.each(BOTH_ROLES)('at a relay on %s', (_, one, other) => {
     for (const [at, topic] of topics.entries()) await network.settle(topic.gossip(Uint8Array.of(at, 255)));
     expect(got).toEqual(['Bob got 0,255', 'Ann got 1,255']);
   });
+});
+
+test('a room with `presence` and nodes of the previous release delivers every broadcast, and lists the others', async () => {
+  const [, , previous] = BOTH_ROLES[0]!;
+  const network = new MixedNetwork();
+  const { addresses } = (await network.relay(previous)).node;
+  const join = async (release: Release, name: string) => {
+    const device = await network.page(release, name, { keepers: [], bootstrap: addresses });
+    const [emitter, got] = [new EventEmitter(), [] as string[]];
+    emitter.on('line', (text: string) => got.push(text));
+    const request = { price: { schema: z.string(), reply: z.number() } };
+    const options = release === today ? { events: { line: z.string(), ...request }, presence: z.string() } : {};
+    const config = { events: { line: z.string() }, hops: 7, hear: 'anybody', tell: 'anybody', ...options } as const;
+    const app = await device.run('room', release.withGossip(emitter, config));
+    await network.settle(...(release === today ? [app.present(name)] : []));
+    return { id: device.node.id, app, got, name };
+  };
+  const all = [await join(today, 'a'), await join(previous, 'b'), await join(today, 'c'), await join(previous, 'd')];
+  await network.settle(...all.map(({ app, name }) => app.publish('line', name)));
+  expect(all.map(({ got }) => got.toSorted().join(''))).toEqual(['bcd', 'acd', 'abd', 'abc']);
+  const { app } = all[0]!;
+  expect((await firstValueFrom(app.members$)).all.map(({ value }) => value)).toEqual(['a', 'c']);
+  const asked = app.ask(all[1]!.id, 'price' as never, 'plums' as never);
+  await expect(network.until(asked)).rejects.toMatchObject({ value: 'no-handler' });
 });

@@ -149,6 +149,8 @@ export class InGroupAppHost {
     if (code.keyed !== undefined) throw notInGroups('key', 'for data that change, use `state`');
     if ([...(rulesOf(code.marks)?.values() ?? [])].some(({ audience }) => audience !== undefined))
       throw notInGroups('audience', 'every member reads every message there');
+    if (code.rooms?.options.presence) throw notInGroups('presence', 'the group itself says who is online');
+    if (code.rooms?.options.requests) throw notInGroups('reply', 'every member reads every message there');
     if (code.given.pass !== false) throw notInGroups('pass', 'every message there proves its author');
     if (code.accept !== undefined) throw notInGroups('accept', 'every member stores and forwards every message there');
     if (target !== undefined) claim(target.object, bowl);
