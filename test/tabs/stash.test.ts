@@ -48,6 +48,18 @@ test('a change that a page stashes while the holder takes its entry stays for th
   expect([stashedLines(holder), closing.taken()]).toEqual([[], saying('first', 'last')]);
 });
 
+test("of a store's edit that its page extends while the holder takes it, only the extension is left", () => {
+  const [closing, holder] = [newPage(), newPage()];
+  closing.put({ edits: [['a', 'ab']], calls: [] });
+  const inherited = holder.read();
+  closing.put({ edits: [['a', 'abc', 2]], calls: [] });
+  inherited.taken();
+  expect([newPage().read().edits, closing.taken()?.edits]).toEqual([[['ab', 'abc', 2]], [['a', 'ab']]]);
+
+  closing.put({ edits: [['ab', 'abc']], calls: [] });
+  expect([newPage().read().edits, closing.taken()]).toEqual([[['ab', 'abc']], undefined]);
+});
+
 test('a replaced entry keeps its place among those of other pages', () => {
   const [earlier, later] = [newPage(), newPage()];
   let nowMs = 1_000;
@@ -82,18 +94,34 @@ test.each([
 });
 
 test.each([
-  [1, 1, false],
-  [2, 0, true],
-  [3, 2, false],
-])(
-  'a page that is killed after %i writes at a full storage leaves %i changes. A loss is reported: %s',
-  (writes, count, isTold) => {
-    const [page, long] = [newPage(), 'x'.repeat(0.6 * QUOTA_CHARS)];
-    page.put(saying(long));
-    killAfter(writes, () => page.put(saying(long, 'b')));
-    expect([stashedLines().length, 'loss' in newPage().read()]).toEqual([count, isTold]);
-  },
-);
+  [1, 1],
+  [2, 2],
+  [3, 2],
+])('a page that is killed after %i writes at a full storage leaves %i changes, and no loss', (writes, count) => {
+  const [page, long] = [newPage(), 'x'.repeat(0.6 * QUOTA_CHARS)];
+  page.put(saying(long));
+  killAfter(writes, () => page.put(saying(long, 'b')));
+  expect([stashedLines().length, 'loss' in newPage().read()]).toEqual([count, false]);
+});
+
+test('at a full storage, a change that a page stashes while the holder takes its entry stays, too', () => {
+  const [closing, holder, long] = [newPage(), newPage(), 'x'.repeat(0.6 * QUOTA_CHARS)];
+  closing.put(saying(long));
+  const inherited = holder.read();
+  closing.put(saying(long, 'last'));
+  inherited.taken();
+  expect([stashedLines(holder), holder.read().loss]).toEqual([[long, 'last'], undefined]);
+});
+
+test('an entry that was replaced in place, and that a slow holder deletes unread, counts as lost', () => {
+  const [closing, long] = [newPage(), 'x'.repeat(0.6 * QUOTA_CHARS)];
+  const storage = Reflect.get(globalThis, 'localStorage');
+  closing.put(saying(long));
+  const [key] = Object.keys(storage);
+  closing.put(saying(long, 'last'));
+  storage.removeItem(key!);
+  expect(newPage().read().loss).toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+});
 
 test.each([[[]], [['a']]])(
   'a change that does not fit behind %j counts as lost until its page has saved it',
