@@ -1,8 +1,16 @@
 /** The public interface of the `tabNode` of `hearsay`. Types only. */
 import type { Agent } from '../base/agent.ts';
 import type { StateHistory } from '../extensions/replicas/layer/state-history.ts';
-import type { CoreTabApp, CoreTabNode, CoreTabStatus } from '../tabs/tab-types.ts';
+import type {
+  CoreTabApp,
+  CoreTabNode,
+  CoreTabRunOptions,
+  CoreTabStatus,
+  LentApp,
+  LentNode,
+} from '../tabs/tab-types.ts';
 import type { GossipStore } from '../extensions/replicas/state/state-types.ts';
+import type { RoomCalls } from '../node/api/app-types.ts';
 import type { HearsayNode } from './hearsay-node.ts';
 import type { AppOf, GossipApp } from './app-types.ts';
 import type { ItemsApp } from '../extensions/items/items-app.ts';
@@ -10,10 +18,10 @@ import type { AppStatus } from '../extensions/status/app-status.ts';
 import type { TabNotifications } from '../extensions/tabs/notifications/notification-types.ts';
 
 /**
- * One node for all tabs of a browser profile. It runs in the tab that acted last, and the others mirror its apps.
+ * One node for all tabs of a browser profile. It runs in one of them, and the others mirror its apps.
  * @category Basics
  */
-export interface TabNode extends Pick<CoreTabNode, 'people$'> {
+export interface TabNode extends Pick<CoreTabNode, 'id' | 'pals' | 'people$' | 'erase'> {
   /**
    * Runs an app from `withGossip` with `events`, `marks`, `state` or `inPlace`, and returns at once. If this tab
    * already runs an app with that name in that group, or one that wraps the same object, it closes that app.
@@ -30,11 +38,11 @@ export interface TabNode extends Pick<CoreTabNode, 'people$'> {
    *   opened after 120 s, `HEARSAY_NOT_SUPPORTED` outside a page, and the errors of `createNode`
    * @example const link = await tab.use((node) => node.pals.invite());
    */
-  use<T>(work: (node: HearsayNode) => T | PromiseLike<T>): Promise<T>;
+  use<T>(work: (node: LentNode<HearsayNode>) => T | PromiseLike<T>): Promise<T>;
 }
 
 /** The options of {@link TabNode.run}. @category Basics */
-export interface TabRunOptions {
+export interface TabRunOptions extends CoreTabRunOptions {
   /** The name of the group in which the app runs, as for `node.group`. `undefined` is refused. @beta */
   readonly in?: string;
 }
@@ -55,15 +63,18 @@ type Mirrored = keyof ItemsApp | 'publish' | 'poke' | 'configure' | 'config$' | 
 
 /**
  * An app with `events` or `marks` in one tab. Every tab has its items, replies, config and status. Its handlers,
- * `received$` and `ended$` get each message in one tab: the one with the node. Each call moves the node to this tab.
+ * `received$` and `ended$` get each message in one tab: the one with the node. Only `use` moves the node to this tab.
  * It has the members of {@link ItemsApp}, and `publish`, `poke`, `configure`, `config$` and `received$` of
- * {@link GossipApp}.
+ * {@link GossipApp}, and with `events` its {@link RoomCalls}.
  * @category Basics
  */
-export type TabGossipApp<Running extends Record<Mirrored, unknown> = GossipApp> = Pick<Running, Mirrored> &
+export type TabGossipApp<Running extends Record<Mirrored, unknown> = GossipApp> = Pick<
+  Running,
+  Mirrored | (keyof RoomCalls & keyof Running)
+> &
   Omit<TabApp, 'saved'> & {
     /** As {@link TabNode.use}, with the running app, for `peek` or `explain`. */
-    use<T>(work: (app: Running) => T | PromiseLike<T>): Promise<T>;
+    use<T>(work: (app: LentApp<Running>) => T | PromiseLike<T>): Promise<T>;
   };
 
 type TabAppOf<A extends Agent> = A extends GossipStore

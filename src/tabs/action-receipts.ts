@@ -11,6 +11,7 @@ import { forget, save, type Agent, type Bowl, type Effect, type Effects, type Em
 import { isPromise, isStream, listOf } from '../base/effect-guards.ts';
 import { traitsOf, withTraits } from '../base/traits.ts';
 import { hostOf } from '../base/wrapper-host.ts';
+import type { Intake } from './intake.ts';
 
 /** Twice the events that wait in a tab by default (our choice). */
 export const MAX_RECEIPTS = 2_000;
@@ -22,9 +23,9 @@ const NEXT_SLOT = '/~/tabs/next';
 
 /**
  * `prompt`: the action starts at once, so no page can have performed it. `inherited`: it is that of another page, which
- * may wake up and ask for the result.
+ * may wake up and ask for the result. `private`: no other page learns of it, so it needs no receipt.
  */
-export type Origin = 'prompt' | 'waited' | 'inherited';
+export type Origin = 'prompt' | 'waited' | 'inherited' | 'private';
 
 type Receipt = number | readonly [reply?: unknown];
 
@@ -35,30 +36,34 @@ export class Once {
   readonly serial: number | undefined;
   readonly data: unknown;
   readonly origin: Origin;
+  readonly intake: Intake | undefined;
 
-  constructor(id: string, data: unknown, origin: Origin) {
+  constructor(id: string, data: unknown, origin: Origin, intake?: Intake) {
     const [key = id, serial] = id.split('.');
     this.id = id;
     this.key = key;
     this.serial = serial === undefined ? undefined : Number(serial);
     this.data = data;
     this.origin = origin;
+    this.intake = intake;
   }
 }
 
-type Receipted = Pick<Once, 'key' | 'serial' | 'origin'>;
+type Receipted = Pick<Once, 'key' | 'serial' | 'origin' | 'intake'>;
 
 export function withReceipts(agent: Agent): Agent {
   const { noteCall } = traitsOf(agent);
   const onPoke: Agent['onPoke'] = (command, bowl) => {
     const { mark, data: once } = command;
     if (!(once instanceof Once)) return agent.onPoke?.(command, bowl);
+    if (once.origin === 'private') return agent.onPoke?.({ mark, data: once.data }, bowl);
     const read = (key: string): Receipt | undefined => bowl.saved.get(RECEIPTS + key) as Receipt | undefined;
     const receipt = once.origin === 'prompt' ? undefined : (read(once.id) ?? read(once.key));
     if (typeof receipt === 'object') return { type: 'reply', value: receipt[0] };
     if (receipt !== undefined && receipt >= (once.serial ?? 0)) return { type: 'reply', value: undefined };
-    const { id: key, origin } = once;
-    const receipted = hostOf(bowl).order.isPassing() ? { key, serial: undefined, origin } : once;
+    const { id: key, origin, intake } = once;
+    intake?.open();
+    const receipted = hostOf(bowl).order.isPassing() ? { key, serial: undefined, origin, intake } : once;
     return withReceipt(agent.onPoke?.({ mark, data: once.data }, bowl), receipted, bowl);
   };
   return withTraits(
@@ -70,6 +75,7 @@ export function withReceipts(agent: Agent): Agent {
 function withReceipt(effects: Effects, once: Receipted, bowl: Bowl): Effects {
   const completed = (emission: Emission) => (now: Bowl) => {
     const given = listOf(typeof emission === 'function' ? emission(now) : emission);
+    once.intake?.close();
     return [...given, ...receiptOf(once, given, now)];
   };
   if (isPromise(effects)) return effects.then(completed);

@@ -19,7 +19,7 @@ export function isMessage(mark: string): boolean {
 
 export function droppedActionsReport(actions: readonly MarkedData[]): AgentEvent {
   const reason =
-    'A tab closed while these actions waited in `outgoing`, or behind one that cannot be stored, such as `use`, or they have an `audience` that this tab lacks. They were not performed, since they could have reached more people than were meant.';
+    'A tab closed while these actions waited in `outgoing`, or behind one that cannot be stored, or their `audience` names other readers in this tab. They were not performed, since they could have reached more people than were meant.';
   return { name: 'actions-dropped', reason, count: actions.length, value: actions.map(callOf) };
 }
 

@@ -36,6 +36,20 @@ export function storageFaultOf(error: unknown): Pick<CoreTabStatus, 'isStorageFu
   return causes.some(isUnopened) ? { isStorageBlocked: true } : {};
 }
 
+/** An error for other tabs. A cloned one would lose its code. */
+export type SentError = Pick<HearsayError, 'code' | 'field' | 'message' | 'value'>;
+
+export function sentError(error: unknown): SentError {
+  if (!(error instanceof HearsayError))
+    return { code: 'HEARSAY_AGENT_FAILED', field: 'app', message: String(error), value: undefined };
+  const { code, field, message, value } = error;
+  return { code, field, message, value: Object(value) === value || typeof value === 'symbol' ? undefined : value };
+}
+
+export function errorFrom(sent: SentError): HearsayError {
+  return new HearsayError(sent.code, sent);
+}
+
 export class Setback {
   readonly error: Error;
   readonly #count: number;

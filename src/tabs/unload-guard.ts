@@ -5,28 +5,38 @@
 import type { Agent, AgentEvent, MarkedData } from '../base/agent.ts';
 import type { WrapperHost } from '../base/wrapper-host.ts';
 import { refusalOf } from '../wrapper/effects/chosen-audience.ts';
-import { TASK_MARK, type Page } from '../wrapper/intercept/interception.ts';
+import { TASK_MARK, type Copies, type GuardedOperator, type Page } from '../wrapper/intercept/interception.ts';
 import type { Message } from '../wrapper/intercept/operator-types.ts';
+import type { Outcome } from '../wrapper/intercept/pipeline.ts';
 import type { Task, TaskData } from '../wrapper/intercept/task.ts';
 import type { ActionQueue } from './action-queue.ts';
 import { INPUT_MARK } from './dropped-actions.ts';
+import type { HeldCount } from './held-count.ts';
 import type { Holder } from './roving-app.ts';
 
 export class UnloadGuard implements Page {
+  readonly copies: Copies | undefined;
   readonly #actions: ActionQueue;
   readonly #holder: Pick<Holder, 'isUnloading'>;
-  readonly #hasStash: boolean;
+  /** `undefined` for an app without a stash. */
+  readonly #count: HeldCount | undefined;
   /** That of the newest interception. An app has one at a time, its standby's or its run's. */
-  #flush: () => void = () => undefined;
+  #outgoing: GuardedOperator | undefined;
 
-  constructor(actions: ActionQueue, holder: Pick<Holder, 'isUnloading'>, hasStash: boolean) {
+  constructor(actions: ActionQueue, holder: Pick<Holder, 'isUnloading'>, count?: HeldCount, copies?: Copies) {
+    this.copies = copies;
     this.#actions = actions;
     this.#holder = holder;
-    this.#hasStash = hasStash;
+    this.#count = count;
   }
 
   get isUnloading(): boolean {
     return this.#holder.isUnloading;
+  }
+
+  /** The number of the messages in `outgoing`. */
+  get held(): number {
+    return this.#outgoing?.held() ?? 0;
   }
 
   /** The agent whose runs are guarded. */
@@ -38,9 +48,9 @@ export class UnloadGuard implements Page {
     };
   }
 
-  guard(host: WrapperHost, flush: () => void): WrapperHost {
-    this.#flush = flush;
-    if (!this.#hasStash) return host;
+  guard(host: WrapperHost, outgoing: GuardedOperator): WrapperHost {
+    this.#outgoing = outgoing;
+    if (this.#count === undefined) return host;
     const pokeSelf: WrapperHost['pokeSelf'] = (command, src, answer) => {
       const task = (command.data as Task).data;
       if (this.#handsBackTask(task)) return answer?.();
@@ -59,8 +69,25 @@ export class UnloadGuard implements Page {
     return { ...host, pokeSelf };
   }
 
+  admit(input: Message, push: () => readonly Outcome[]): readonly Outcome[] {
+    this.heldChanged();
+    return this.isUnloading ? push() : this.#actions.intakes.admit(input, push);
+  }
+
+  heldChanged(): void {
+    queueMicrotask(() => this.#count?.raise(this.held));
+  }
+
+  /** Brings the count of the messages in `outgoing` up to date. */
+  recount(): void {
+    this.#count?.renew(this.held);
+  }
+
   flushIfUnloading(): void {
-    if (this.isUnloading) this.#flush();
+    if (!this.isUnloading) return;
+    this.#outgoing?.flush();
+    this.#actions.intakes.flushed();
+    this.recount();
   }
 
   /** Moves a loss in `outgoing` to the next start, since nobody reads an unloading page. @returns whether it did */

@@ -23,6 +23,8 @@ export interface Browser {
    * @param person has a browser profile that no other tab uses, and answers with this name when the page asks
    */
   open(url: string, person?: string): Promise<Tab>;
+  /** Likewise in a new window, so that the other pages stay visible. */
+  openWindow?(url: string): Promise<Tab>;
   close(): Promise<void>;
 }
 
@@ -70,6 +72,8 @@ export interface Tab {
    * @param during names a function of the page that runs async work, such as `tab.use`. The page stops in that work.
    */
   setPaused(isPaused: boolean, during?: string): Promise<void>;
+  /** Selects the page's tab, as a user does. A whole Chromium then hides the others, and a headless shell does not. */
+  front?(): Promise<void>;
   /** Kills the page's process. */
   crash(): Promise<void>;
   /** Can be called twice. */
@@ -112,11 +116,15 @@ const HEADLESS_SHELL = 'chromium-headless-shell';
 /**
  * An installed Chromium, or `undefined` if none starts.
  * @param hasWindow for the screen
+ * @param isWhole for real tabs and windows, which a headless shell lacks
  */
-export async function findChromium(hasWindow: boolean = false): Promise<Chromium | undefined> {
+export async function findChromium(
+  hasWindow: boolean = false,
+  isWhole: boolean = false,
+): Promise<Chromium | undefined> {
   const { env } = process;
   if (env['HEARSAY_BROWSER'] === 'webkit') return { path: WEBKIT, env, hasWindow: true };
-  for (const path of hasWindow ? INSTALLED : [HEADLESS_SHELL, ...INSTALLED])
+  for (const path of hasWindow ? INSTALLED : isWhole ? [...INSTALLED, HEADLESS_SHELL] : [HEADLESS_SHELL, ...INSTALLED])
     if (await starts(path, env)) return { path, env, hasWindow };
   return undefined;
 }
@@ -223,9 +231,9 @@ export async function openBrowser(
     return Promise.race([answered, ended]);
   };
 
-  const open = async (url: string, person?: string): Promise<Tab> => {
+  const open = async (url: string, person?: string, window = {}): Promise<Tab> => {
     const profile = person === undefined ? {} : await ask('Target.createBrowserContext', {});
-    const { targetId } = await ask('Target.createTarget', { url: 'about:blank', ...profile });
+    const { targetId } = await ask('Target.createTarget', { url: 'about:blank', ...profile, ...window });
     const { sessionId } = await ask('Target.attachToTarget', { targetId, flatten: true });
     /** Rejects when the page breaks down, which ends none of its calls. */
     const crashed = new Promise<never>((_resolve, reject) =>
@@ -364,6 +372,7 @@ export async function openBrowser(
         await tell('Runtime.evaluate', { expression: during === undefined ? `(${stop})()` : `${during}(${stop})` });
         await paused;
       },
+      front: async () => void (await tell('Page.bringToFront')),
       crash: async () => void (await tell('Page.crash').catch(() => undefined)),
       close: async () => void (await ask('Target.closeTarget', { targetId }).catch(() => undefined)),
     };
@@ -375,7 +384,11 @@ export async function openBrowser(
     socket.terminate();
     await rm(profile, { recursive: true, force: true, maxRetries: 10 });
   };
-  return { open, close };
+  return {
+    open: (url, person) => open(url, person),
+    openWindow: (url) => open(url, undefined, { newWindow: true }),
+    close,
+  };
 }
 
 /** Where the browser listens. It says so in its standard error. */

@@ -58,7 +58,7 @@ suite.each(KINDS)('%s', (_title, kind) => {
     const waiting = () => tab.use((node) => node.pals.waiting().length);
     expect(await first.run(waiting)).toBe(1);
     const second = await open(setup);
-    await second.run(() => tab.use(({ pals }) => pals.uninvite(pals.waiting()[0])));
+    await second.run(() => tab.use(({ pals }) => pals.waiting()).then(([link]) => tab.pals.uninvite(link)));
     await second.close();
     expect(await joining).toContain('does not use the link again');
     expect(await first.run(waiting)).toBe(0);

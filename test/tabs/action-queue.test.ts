@@ -3,6 +3,7 @@ import { of } from 'rxjs';
 import { fact, save, type Agent, type AgentEvent, type Effect } from '../../src/base/agent.ts';
 import { defineMarks, HearsayError, withGossip, type GossipApp, type HearsayNode } from '../../src/index.ts';
 import { GOSSIP_ITEMS_MARK, itemEffect } from '../../src/marks/item-commands.ts';
+import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../src/marks/reserved-paths.ts';
 import { ActionQueue, type ActionPort } from '../../src/tabs/action-queue.ts';
 import { MAX_RECEIPTS, Once, withReceipts } from '../../src/tabs/action-receipts.ts';
@@ -47,7 +48,9 @@ function page(inherited: Unsaved['calls'] = [], port: Partial<ActionPort> = {}) 
     },
     reserved: undefined,
     pokeSelf: () => undefined,
-    isAddressed: () => false,
+    readersOf: () => undefined,
+    isNarrowedByUse: false,
+    barrierOf: () => undefined,
     isHolding: () => true,
     isGone: () => false,
     changed: () => undefined,
@@ -63,17 +66,18 @@ function page(inherited: Unsaved['calls'] = [], port: Partial<ActionPort> = {}) 
   return Object.assign(state, { queue, run });
 }
 
-test("another page's addressed message is sent only by a page that knows its audience, and only once", async () => {
+test("another page's addressed message is sent only by a page that gives it the same readers, and only once", async () => {
   const { app, lines } = await running();
-  const knows = { isAddressed: (mark: string) => mark === 'line' };
+  const knows = { readersOf: () => 'Bob' };
   const sleeper = page([], knows);
   sleeper.queue.addEvent(line('secret'));
   sleeper.queue.stash();
-  expect(sleeper.stashed).toEqual([['dropped', expect.any(String)]]);
-  const lacking = page(sleeper.stashed);
+  expect(sleeper.stashed.map(([id]) => id)).toEqual(['dropped']);
+  const [lacking, differing] = [page(sleeper.stashed), page(sleeper.stashed, { readersOf: () => 'Cat' })];
   await lacking.run(app);
+  await differing.run(app);
   const handedBack = { name: 'actions-dropped', value: [{ method: 'publish', args: ['line', 'secret'] }] };
-  expect([lines, lacking.events]).toMatchObject([[], [handedBack]]);
+  expect([lines, lacking.events, differing.events]).toMatchObject([[], [handedBack], [handedBack]]);
   await page(sleeper.stashed, knows).run(app);
   expect(lines).toEqual(['secret']);
   await sleeper.run(app);
@@ -113,7 +117,7 @@ test('only the newest receipts stay', async () => {
 test.each([
   ['a function', () => undefined],
   ['an instance of a class', { mark: 'value', data: new Map() }],
-])('the stash ends before %s, which could narrow the next message', (_name, call) => {
+])("a living page's stash ends before %s, which the next message must not overtake", (_name, call) => {
   const one = page();
   one.queue.addEvent(line('public'));
   one.queue.addCall(call, NOBODY);
@@ -122,10 +126,19 @@ test.each([
   expect(one.stashed).toHaveLength(1);
 });
 
-test('a closed page hands back the actions behind a waiting `use`, and nobody performs them', async () => {
-  const [{ app, lines }, closed] = [await running(), page([], { isGone: () => true })];
+test('an addressed message that release 0.12 has stashed is sent only by a page that knows its audience', async () => {
+  const { app, lines } = await running();
+  const text = Buffer.from(encodePayload([GOSSIP_PUBLISH_MARK, line('secret'), 'c0ffee'])).toString('base64');
+  await page([['dropped', text]]).run(app);
+  expect(lines).toEqual([]);
+  await page([['dropped', text]], { readersOf: () => 'Bob' }).run(app);
+  expect(lines).toEqual(['secret']);
+});
+
+test('in a group, a closed page hands back the actions behind a waiting `use`, and nobody performs them', async () => {
+  const [{ app, lines }, closed] = [await running(), page([], { isGone: () => true, isNarrowedByUse: true })];
   closed.queue.addEvent(line('public'));
-  closed.queue.addBarrier(() => undefined);
+  closed.queue.addBarrier({ what: () => undefined, isBarrier: true });
   closed.queue.addEvent(line('secret'));
   closed.queue.addCall(
     { mark: GOSSIP_ITEMS_MARK, data: itemEffect({ type: 'withdraw', mark: 'offer', key: 1 }) },

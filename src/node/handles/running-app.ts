@@ -12,12 +12,12 @@ import type {
   WrappedObject,
 } from '../../base/agent.ts';
 import { expectText } from '../../base/argument-checks.ts';
-import { expect, HearsayError } from '../../base/errors.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Explanation, Trace } from '../../base/delivery-trace-types.ts';
 import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { Host } from '../../runtime/host/host.ts';
-import { isPeerId, isRumorId } from '../../base/ids.ts';
+import { isRumorId } from '../../base/ids.ts';
 import { expectItems, GOSSIP_ITEMS_MARK, itemEffect, type ItemCommand } from '../../marks/item-commands.ts';
 import type { ItemKey } from '../../marks/item-types.ts';
 import {
@@ -42,7 +42,7 @@ import type { App, CoreApp } from '../api/app-types.ts';
 import type { CoreStatus } from '../api/status-types.ts';
 import type { AppEvents } from './app-events.ts';
 import { ReceivedReaders, withLive, type NodeParts } from './received-readers.ts';
-import { expectPresence, signalIn, withChanges, wrongCall } from './room-calls.ts';
+import { expectPresence, expectQuestion, notPublished, signalIn, withChanges } from './room-calls.ts';
 import { partsOf } from '../../wrapper/intercept/intercepted.ts';
 import { needsUnemittedCount, UnemittedCount } from './unemitted-count.ts';
 import { callsOf } from './replicated-method-stubs.ts';
@@ -200,8 +200,7 @@ export class RunningApp implements App {
   }
 
   publish(mark: string, data: unknown, hops?: number): Promise<void> {
-    if (this.#isRequest(mark))
-      return Promise.reject(wrongCall(mark, `\`${mark}\` has \`reply\`, so send it with \`app.ask\`.`));
+    if (this.#isRequest(mark)) return Promise.reject(notPublished(mark));
     return this.poke(GOSSIP_PUBLISH_MARK, this.publication(mark, data, hops));
   }
 
@@ -224,10 +223,7 @@ export class RunningApp implements App {
   }
 
   async ask(id: string, mark: string, data: unknown, options?: { readonly signal?: AbortSignal }): Promise<unknown> {
-    expect(isPeerId(id), 'id', 'to be the id of a friend or a member', id);
-    expectText('event', mark);
-    if (!this.#isRequest(mark))
-      throw wrongCall(mark, `\`app.ask\` needs an event with a reply, as in \`${mark}: { schema, reply }\`.`);
+    expectQuestion(id, mark, this.#isRequest);
     const question = new Question(id, mark, this.#snapshot?.({ mark, data }), signalIn(options));
     if (!question.isSettled) this.poke(QUESTION_MARK, question).catch((error: unknown) => question.fail(error));
     return question.reply;

@@ -231,6 +231,12 @@ export abstract class NodeCore<Part extends ExtensionsPart> {
     return this.#invites?.all.some(isOpen) === true;
   }
 
+  /** The id of the user's first device. */
+  readonly person = (): PeerId => this.part.personOf(this.id) ?? this.id;
+
+  /** Whether the user's program has an app, a group or a topic open. */
+  readonly hasUserApps = (): boolean => [...this.#apps.values()].some((app) => app.isOfUser || app.gossips);
+
   links(): readonly Link[] {
     return this.#networkLayer.links.list();
   }

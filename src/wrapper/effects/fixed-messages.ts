@@ -10,7 +10,7 @@ import { copyEmission } from '../../marks/deep-copy.ts';
 import { madeOf, ruleOf, type MarkCodec } from '../../marks/define-marks.ts';
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { snapshotOf } from '../events/snapshot-of.ts';
-import { chooseAtReturn, chooseNow, namesReaders } from './chosen-audience.ts';
+import { chooseAtReturn, chooseNow, isChosen, namesReaders } from './chosen-audience.ts';
 import { mapStream } from './transform-handler-effects.ts';
 
 /** An Observable's emissions need no wait, since they queue behind the earlier calls. */
@@ -29,7 +29,8 @@ export function fixPublication({ mark, data }: MarkedData, marks: MarkCodec, has
   if (mark !== GOSSIP_PUBLISH_MARK) return;
   const message = Object(data) as MarkedData;
   const rule = ruleOf(marks, message.mark);
-  if (rule?.audience === undefined) return;
+  // A tab has chosen the readers of a call that has waited.
+  if (rule?.audience === undefined || isChosen(message)) return;
   if (!hasSnapshot) Object.assign(message, { data: snapshotOf(message.data, rule.schema) });
   chooseNow(message, marks);
 }

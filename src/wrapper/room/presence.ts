@@ -52,6 +52,11 @@ export function presenceCodec(schema: unknown): MarkCodec {
   return defineMarks({ [PRESENCE]: schema });
 }
 
+/** @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE` */
+export function encodePresence(codec: MarkCodec, value: unknown): Uint8Array {
+  return codec.encode(PRESENCE, value, MAX_VALUE_BYTES);
+}
+
 export class Presence implements Directory {
   /** Another list after each change. */
   members: readonly Member[] = [];
@@ -115,7 +120,7 @@ export class Presence implements Directory {
    */
   present({ value, isRepeat }: Presented, { our }: Bowl): void {
     if (isRepeat && this.#me !== undefined) return;
-    const body = this.#codec.encode(PRESENCE, value, MAX_VALUE_BYTES);
+    const body = encodePresence(this.#codec, value);
     const { data } = this.#codec.decode(PRESENCE, body);
     this.#me = { member: Object.freeze({ id: our, value: data, isMe: true }), body };
   }

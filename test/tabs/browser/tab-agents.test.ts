@@ -116,7 +116,10 @@ suite.each(['emitter', 'handlers', 'group', 'marks'] as const)('the form %s', (f
     expect(await first.run(() => (say('from the first'), app.status.unconfirmed))).toBe(1);
     expect(await bob.has('from the first')).toEqual(['from the first']);
     await bob.app.publish('line', 'bob 2');
-    expect([await first.run(() => hears(1)), await second.run(() => heard)]).toEqual([['bob 2'], ['bob 1']]);
+    expect([await second.run(() => hears(2)), await first.run(() => heard)]).toEqual([['bob 1', 'bob 2'], []]);
+    await take(first);
+    await bob.app.publish('line', 'bob 3');
+    expect([await first.run(() => hears(1)), await second.run(() => heard.length)]).toEqual([['bob 3'], 2]);
     await second.run(() => when(app.status$, ({ unconfirmed }) => unconfirmed === 0));
     expect([await first.run(() => problems), await second.run(() => problems)]).toEqual([[], []]);
   });
@@ -125,7 +128,10 @@ suite.each(['emitter', 'handlers', 'group', 'marks'] as const)('the form %s', (f
     const pages = [await open(form), await open(form)];
     const bob = await friendOf(pages[0]!, form);
     const burst = async (name: string): Promise<void> => {
-      for (let at = 0; at < 150; at += 1) await new Promise((end) => setTimeout(end, 0, say(`${name}${at}`)));
+      for (let at = 0; at < 150; at += 1) {
+        if (at % 40 === (name === 'a' ? 10 : 30)) void tab.use(() => undefined);
+        await new Promise((end) => setTimeout(end, 0, say(`${name}${at}`)));
+      }
     };
     await Promise.all(pages.map((page, at) => page.run(burst, 'ab'[at]!)));
     await bob.has('a149');

@@ -7,6 +7,7 @@ import {
   handlers,
   withGossip,
   wsTransport,
+  type GossipApp,
   type HearsayNode,
   type TabGossipApp,
 } from '../../../src/index.ts';
@@ -40,7 +41,7 @@ interface Offer {
 }
 type Step = ['say' | 'publish' | 'withdraw', string] | ['offer' | 'post', Offer] | ['configure' | 'use', number];
 declare const app: TabGossipApp;
-declare const shop: { say(text: string): void; offer(offer: Offer): void; dropped?: Promise<unknown> };
+declare const shop: { say(text: string): void; offer(offer: Offer): void };
 declare const start: (dir: string, isTab?: boolean) => Promise<void>;
 declare const use: <T>(work: (node: HearsayNode) => T) => Promise<T>;
 declare const online: (count: number) => Promise<unknown>;
@@ -121,7 +122,7 @@ async function perform(steps: readonly Step[]): Promise<void> {
         return app.configure({ hops: given });
       case 'use':
         return 'use' in app
-          ? app.use((running) => running.configure({ hops: given }))
+          ? app.use((running: GossipApp) => running.configure({ hops: given }))
           : (app as TabGossipApp).configure({ hops: given });
     }
   });
@@ -204,12 +205,18 @@ suite.each(['with', 'without'])('in a tab %s the node', (kind) => {
     expect(bob.everOffered).toEqual([{ id: 'tent' }]);
   });
 
-  test('an event stays behind an earlier `publish` that `outgoing` delays', async () => {
-    const { other, page } = await tabs('delayed');
-    await page.run(perform, [
-      ['post', { id: 'tent', edit: 1, isHeld: true }],
-      ['offer', { id: 'tent', edit: 2, isHeld: true }],
-    ]);
+  test.each([
+    ['post', 'offer', false],
+    ['post', 'offer', true],
+    ['offer', 'post', true],
+  ] as const)('a `%s` that `outgoing` delays stays ahead of an `%s` (awaited: %s)', async (one, next, isAwaited) => {
+    const { other, page } = await tabs(`delayed ${one} ${isAwaited}`);
+    const steps: Step[] = [
+      [one, { id: 'tent', edit: 1, isHeld: true }],
+      [next, { id: 'tent', edit: 2, isHeld: true }],
+    ];
+    for (const part of isAwaited ? steps.map((step) => [step]) : [steps]) await page.run(perform, part);
+    await take(page);
     await take(other);
     expect(await other.run(() => app.items('offer').map(({ data }) => data))).toMatchObject([{ edit: 2 }]);
   });
@@ -225,6 +232,7 @@ suite.each(['with', 'without'])('in a tab %s the node', (kind) => {
         shop.offer({ id: 'drill', isHeld: true });
         await Promise.all(calls);
       }, isBehind);
+      await take(page);
       await take(other);
       expect(await other.run(() => app.items('offer').map(({ data }) => data))).toEqual([
         { id: 'drill', isHeld: true },
@@ -234,16 +242,9 @@ suite.each(['with', 'without'])('in a tab %s the node', (kind) => {
 });
 
 suite('a tab that the node has not come to', () => {
-  test('closes, and another tab hands back the event behind its `use`', async () => {
+  test('closes, and another tab sends the event behind its `use`', async () => {
     const [page, holder] = [await open('dropped'), await open('dropped')];
-    await holder.run(
-      () =>
-        void Object.assign(shop, {
-          dropped: new Promise((end) =>
-            app.events$.subscribe(({ name, value }) => name === 'actions-dropped' && end(value)),
-          ),
-        }),
-    );
+    const bob = await friendOf(holder, 'family');
     await holder.setPaused(true, 'use');
     await page.run(() => {
       void use(() => undefined);
@@ -251,11 +252,13 @@ suite('a tab that the node has not come to', () => {
     });
     await page.load("location.replace('about:blank')");
     await holder.setPaused(false);
-    expect(await holder.run(() => shop.dropped)).toEqual([{ method: 'publish', args: ['line', 'secret'] }]);
+    await bob.until(() => bob.lines.length > 0);
+    expect(bob.lines).toEqual(['secret, 3 hops']);
   });
 
   test.each(['is killed', 'wakes up'])('freezes with a waiting `use`, and %s: its action is not lost', async (end) => {
     const [page, holder] = [await open(end), await open(end)];
+    const bob = await friendOf(holder, 'family');
     await holder.setPaused(true, 'use');
     await page.run((isKilled) => {
       void use(() => undefined);
@@ -273,14 +276,16 @@ suite('a tab that the node has not come to', () => {
       const keys = await page.run(() => Object.keys(localStorage));
       return expect(keys.filter((key) => key.includes(`"${end}"reserved`))).toEqual([]);
     }
-    const dropped = holder.run((laterMs) => {
-      const { now } = Date;
-      Date.now = () => now() + laterMs;
-      return new Promise((done) =>
-        app.events$.subscribe(({ name, value }) => name === 'actions-dropped' && done(value)),
-      );
+    // Only the age of the entry moves on, since links check the time.
+    await holder.run((ageMs) => {
+      const entries = localStorage as Record<string, string>;
+      for (const key of Object.keys(entries).filter((one) => one.includes('reserved'))) {
+        entries[key.replace(/\d{13}/, (sinceMs) => String(Number(sinceMs) - ageMs))] = entries[key]!;
+        delete entries[key];
+      }
     }, ORPHAN_MS);
-    expect(await dropped).toEqual([{ method: 'publish', args: ['line', 'secret'] }]);
+    await bob.until(() => bob.lines.length > 0);
+    expect(bob.lines).toEqual(['secret, 3 hops']);
   });
 
   test.each(['closes', 'freezes'])('%s, and another tab performs its actions once, in their order', async (end) => {

@@ -2,9 +2,9 @@
 import { HearsayError } from '../../../base/errors.ts';
 import { shownGroupOf } from '../../../extensions/groups/api/group-internals.ts';
 import type { HearsayNode } from '../../../full/hearsay-node.ts';
-import type { TabNode } from '../../../full/tab-types.ts';
 
-export interface MovingTab<T> extends Pick<TabNode, 'use'> {
+export interface MovingTab<T> {
+  use<Result>(work: (node: HearsayNode) => Promise<Result>): Promise<Result>;
   /** Whether any tab has left the group. */
   hasLeft(): boolean;
   caughtUp(): Promise<void>;

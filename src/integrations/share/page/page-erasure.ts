@@ -4,20 +4,6 @@ import type { ShareOptions } from '../share-types.ts';
 import type { PageStart } from './page-start.ts';
 import type { StoreDefaults } from './store-defaults.ts';
 
-/** The caller holds the node's lock. */
-export async function eraseDatabases(name: string): Promise<void> {
-  const prefix = `hearsay-files/${name}/`;
-  // Firefox lists its databases from version 126 on.
-  const listed = ((await indexedDB.databases?.()) ?? []).map((database) => database.name ?? '');
-  const files = listed.filter((one) => one.startsWith(prefix) && !one.includes('/', prefix.length));
-  for (const database of [`hearsay/${name}`, `hearsay-identity/${name}`, ...files])
-    await new Promise((resolve, reject) => {
-      const request = indexedDB.deleteDatabase(database);
-      request.onsuccess = resolve;
-      request.onerror = () => reject(request.error);
-    });
-}
-
 /** An app may save its copy of the data once more as the page unloads. */
 export function ignoreWrites(options: ShareOptions): void {
   if (options.keys === undefined) return;
