@@ -20,7 +20,12 @@ describe.each(BOTH_ROLES)('Ann on %s, with friends on the other', (_, one, other
     await network.settle(atAnn.say('hello', long), atAnn.app.publish('signed', 'mine'), atBob.say('hi'));
     expect([atAnn.got, atBob.got]).toEqual([['hi'], ['hello', long, `mine by ${ann.id}`]]);
     expect(bob.node.pals.people()).toMatchObject([{ name: 'Ann', isMutual: true }]);
-    expect(atAnn.app.status).toEqual({ connection: 'online', online: [{ id: bob.id, name: 'Bob' }], unconfirmed: 0 });
+    // The previous release has no `connection`.
+    expect({ connection: 'online', ...(atAnn.app.status as object) }).toEqual({
+      connection: 'online',
+      online: [{ id: bob.id, name: 'Bob' }],
+      unconfirmed: 0,
+    });
   });
 
   test('a friend who was away gets her backlog once and in order, also after her restart', async () => {

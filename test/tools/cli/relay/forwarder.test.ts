@@ -77,6 +77,7 @@ test('a circuit works with both ends at the other instance, which ends it after 
     called.listen({ onMessage: (message) => called.send(message), onClose: () => undefined });
   const reservation = await withRelayClient(wsTransport()).listen(relayListenAddress(b.url, SECRET), echo);
   cleanups.unshift(() => reservation.close());
+  expect(await reservation.proven).toBe(true);
   const caller = await b.call();
   caller.send(Uint8Array.of(7));
   const answer = await new Promise<Uint8Array>((onMessage) => caller.listen({ onMessage, onClose: () => undefined }));
@@ -90,8 +91,8 @@ test('a circuit works with both ends at the other instance, which ends it after 
 test('a dial is forwarded at most once, and a refusal there is no failure', async () => {
   const { a, b } = await twoInstances();
   await expect(b.call()).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
-  const waiting = withRelayClient(wsTransport()).listen(relayListenAddress(b.url, SECRET), () => undefined);
-  await expect(waiting).rejects.toMatchObject({ code: 'HEARSAY_LISTEN_FAILED' });
+  const waiting = await withRelayClient(wsTransport()).listen(relayListenAddress(b.url, SECRET), () => undefined);
+  expect(await waiting.proven).toBe(false);
   expect([a.visitors.length, b.visitors.length, b.refusals]).toEqual([2, 2, []]);
 });
 
