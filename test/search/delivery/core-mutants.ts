@@ -66,7 +66,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
     rows: ['version=strict'],
     changes: [
       ['runtime/host/rumors/exchange-io-adapter.ts', "report.type === 'event'", 'false'],
-      [RUN, "notice.push({ type: 'report', report: refusal })", NOTHING],
+      ['wrapper/saved/quarantine-release.ts', "notice.push({ type: 'report', report: refusal })", NOTHING],
     ],
   },
   'held-up-unreported': {

@@ -49,7 +49,7 @@ export const EDGE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'accept-holds-silently': {
     fault: 'Nobody is told that `accept` has held up a message of a mark that the app did not know.',
     rows: ['operators', 'outdated', 'extra'],
-    changes: [['wrapper/gossip-run.ts', 'entry.hops > 0 && this.#log === undefined', 'false']],
+    changes: [['wrapper/saved/quarantine-release.ts', 'mayHoldUp && entry.hops > 0', 'false']],
   },
   'removed-phone-unaware': {
     fault: 'A removed phone says that its message has left.',

@@ -162,7 +162,7 @@ export const QUEUE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'part-forgets-sender': {
     fault: "A dropped friend's waiting lines escape a later block.",
     rows: ['block', 'part', 'handler=slow'],
-    changes: [[EXCHANGE, 'this.#senders.release(peer, this.handedOnDisk)', 'this.#senders.forget(peer)']],
+    changes: [[EXCHANGE, 'this.#senders.release(peer, this.#handedOnDisk)', 'this.#senders.forget(peer)']],
   },
   'edited-line-readdressed': {
     fault: 'A line whose data `outgoing` has changed gets the readers of that later moment.',
