@@ -3,6 +3,7 @@
  * starts. The stash of each app names them too, in their places among its messages. A receipt makes each happen once.
  */
 import { expect } from '../base/errors.ts';
+import { implementationOf } from '../base/util/public-api-facade.ts';
 import { copyPlain } from '../marks/deep-copy.ts';
 import type { GossipNode } from '../node/api/gossip-node.ts';
 import { changeEntryOf, newId, readEntry, type Change } from './action-entries.ts';
@@ -69,7 +70,8 @@ export class TrustChanges {
     const unsaved = isOwn ? this.#unsaved.own : this.#unsaved.inherited;
     // Another tab may make the change while this one sleeps, and so ahead of a `use` that would undo it.
     const isBehindUse = isOwn && this.#port.hasWaitingUse();
-    const work = async ({ pals }: GossipNode): Promise<void> => {
+    const work = async (node: GossipNode): Promise<void> => {
+      const { pals } = implementationOf(node) as GossipNode;
       const name = METHODS.find((one) => one === method);
       if (name === undefined || (!isBehindUse && this.#tabs?.receipts.has(id) === true)) return;
       await Reflect.apply(pals[name], pals, args);

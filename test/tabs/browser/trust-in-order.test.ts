@@ -86,6 +86,7 @@ inChromium('a lent node', () => {
     const page = await open();
     const bob = await friendOf(page);
     const blocked = await page.run(async (id) => {
+      await tab.pals.part(id, ['family']);
       await app.use((running: GossipApp) => running.configure({ hops: 1 }));
       for (const _ of 'ab') await tab.use((node: HearsayNode) => node.pals.block(id));
       return tab.use((node) => node.pals.blocked());
