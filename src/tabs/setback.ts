@@ -37,17 +37,25 @@ export function storageFaultOf(error: unknown): Pick<CoreTabStatus, 'isStorageFu
 }
 
 /** An error for other tabs. A cloned one would lose its code. */
-export type SentError = Pick<HearsayError, 'code' | 'field' | 'message' | 'value'>;
+export type SentError = Pick<HearsayError, 'code' | 'field' | 'message' | 'value'> & {
+  readonly rule?: string | undefined;
+};
 
 export function sentError(error: unknown): SentError {
   if (!(error instanceof HearsayError))
     return { code: 'HEARSAY_AGENT_FAILED', field: 'app', message: String(error), value: undefined };
-  const { code, field, message, value } = error;
-  return { code, field, message, value: Object(value) === value || typeof value === 'symbol' ? undefined : value };
+  const { code, field, message, rule, value } = error;
+  return {
+    code,
+    field,
+    message,
+    rule,
+    value: Object(value) === value || typeof value === 'symbol' ? undefined : value,
+  };
 }
 
-export function errorFrom(sent: SentError): HearsayError {
-  return new HearsayError(sent.code, sent);
+export function errorFrom({ code, rule, ...details }: SentError): HearsayError {
+  return Object.assign(new HearsayError(code, details), { rule });
 }
 
 export class Setback {

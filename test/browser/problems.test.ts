@@ -32,7 +32,8 @@ async function open(): Promise<Tab> {
 /** Runs in the page. */
 async function makeMistakes() {
   for (const data of ['throw', 5, 'hi']) chat.say(data);
-  return { text: await app.use((running) => running.explain()), printed };
+  // The holder also prints the mistakes that another tab has forwarded, so their order varies.
+  return { text: await app.use((running) => running.explain()), printed: printed.toSorted().reverse() };
 }
 
 const inBrowser = chromium === undefined ? test.skip : test;
