@@ -241,7 +241,7 @@ export const CORE_FINDINGS = {
   ),
   'evicted-in-delivery-returns': found(
     'once',
-    { open: true, formOfAnn: 'handlers', handlerOfAnn: 'slow', writeMsOfBob: 30, MAX_RUMORS: 64 },
+    { open: true, formOfAnn: 'handlers', handlerOfAnn: 'slow', writeMsOfAnn: 500, MAX_RUMORS: 64 },
     { do: 'say', by: 'Dan', cutAfterBytes: 3_000, atOnce: 100 },
     { do: 'setHops', by: 'Dan', hasty: true },
     { do: 'visit', by: 'Ann' },
