@@ -12,11 +12,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import { importBuild } from '../lib/baseline.js';
 import { median } from '../lib/statistics.js';
 import { openChromium } from '../lib/tab.js';
 
 /** @import { AddressInfo, Server, Socket } from 'node:net' */
 
+const { roomOf } = await importBuild();
 const VISITS = 9;
 /** The writer's page has then prefetched its code, and is idle. */
 const SETTLE_MS = 6_000;
@@ -27,7 +29,7 @@ const [html, script] = ['html', 'ts'].map((name) => chapter.split(`\`\`\`${name}
 const STOPWATCH = `<script>
   const log = document.querySelector('pre');
   window.shown = new Promise((end) => new MutationObserver(() => log.textContent && end(performance.now())).observe(log, { childList: true }));
-  window.say = (text) => Object.assign(document.forms[0][0], { value: text }).form.requestSubmit();
+  window.say = (text) => Object.assign(document.querySelector('input'), { value: text }).form.requestSubmit();
 </script><style>input { width: 9em }</style>`;
 
 /** @param {Server} server */
@@ -84,10 +86,11 @@ const browser = await openChromium();
 if (browser === undefined) throw new Error('No Chromium starts on this machine.');
 const times = [];
 for (let visit = 0; visit < VISITS; visit += 1) {
-  const writer = await browser.open(`${site}#${visit}`, 'Ann');
+  const link = `${site}#${roomOf('')}`;
+  const writer = await browser.open(link, 'Ann');
   await writer.run(() => Reflect.get(globalThis, 'say')('hello'));
   await sleep(SETTLE_MS);
-  const reader = await browser.open(`${site}#${visit}`, 'Bob');
+  const reader = await browser.open(link, 'Bob');
   times.push(Number(await reader.run(() => Reflect.get(globalThis, 'shown'))));
   await Promise.all([writer.close(), reader.close()]);
 }

@@ -12,6 +12,7 @@ import { delimiter, dirname, extname, join } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+import { roomOf } from '../../src/node/topics/room-link.ts';
 import { cases } from './cases.js';
 
 /** A git address builds the package first, with all development tools. */
@@ -22,12 +23,13 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-installs-'));
 const run = promisify(execFile);
 
+const ROOM = roomOf('');
 /** Uses the room as a person does: the first profile types a line, and the second says what it shows. */
 const VISITOR = `<script type="module">
-  const [log, form] = document.body.children;
+  const [log, input] = ['pre', 'input'].map((tag) => document.querySelector(tag));
   const isWriter = location.search === '?0';
-  if (isWriter) Object.assign(form[0], { value: 'hello' }).form.requestSubmit();
-  else setInterval(() => log.textContent && fetch('/said', { method: 'POST', body: log.textContent }), 100);
+  if (isWriter) Object.assign(input, { value: 'hello' }).form.requestSubmit();
+  else setInterval(() => log.textContent && fetch('/said', { method: 'POST', body: log.textContent.split(': ')[1] }), 100);
 </script>`;
 
 /** Opens the room in two profiles, with the installed relay at the port that the manual names. */
@@ -37,7 +39,8 @@ async function openRoom(home, folder, profile) {
   const ended = once(relay, 'close');
   try {
     const isUp = await Promise.race([once(relay.stdout, 'data').then(() => true), ended.then(() => false)]);
-    return isUp ? await open(folder, profile, ['?0#room', '?1#room'], VISITOR) : 'the relay cannot use port 7700';
+    const links = [0, 1].map((visitor) => `?${visitor}#${ROOM}`);
+    return isUp ? await open(folder, profile, links, VISITOR) : 'the relay cannot use port 7700';
   } finally {
     relay.kill();
     await ended;

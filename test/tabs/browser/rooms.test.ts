@@ -50,22 +50,51 @@ const say = (tab: Tab, text: string): Promise<void> =>
     document.querySelector('form').requestSubmit();
   }, text);
 
-test('the room of the manual has at most 15 lines, with its form', () => {
-  expect((codeOf('html', 0) + codeOf('ts', 0)).split('\n').filter(Boolean).length).toBeLessThanOrEqual(15);
+const includes = (tab: Tab, selector: string, pattern: RegExp): Promise<void> =>
+  until(async () => pattern.test((await textsOf(tab, selector)).join()), pause);
+
+test('the room of the manual has at most 35 lines, with its form, and no `any`', () => {
+  const page = `${codeOf('html', 0)}\n${codeOf('ts', 0)}`;
+  expect(page.split('\n').filter(Boolean).length).toBeLessThanOrEqual(35);
+  expect(page).not.toMatch(/\bany\b/);
 });
 
 (browser === undefined ? describe.skip : describe)('in several profiles', () => {
-  test("the manual's room shows each line in every tab, also after a reload", async () => {
+  test("the manual's room shows its members and each line in every tab, and a private line only to its reader", async () => {
     const ann = await browser!.open(await serveFromManual(0));
     const link = await ann.run(() => location.href);
+    await shows(ann, 'p', 'alone');
     await say(ann, 'anybody?');
-    const bob = await browser!.open(link, 'Bob');
-    await shows(bob, 'pre', 'anybody?\n');
+    const [bob, cat] = [
+      await browser!.open(`${link.replace(/#.*/, (room) => room.toUpperCase())}.`, 'Bob'),
+      await browser!.open(link, 'Cat'),
+    ];
+    for (const tab of [bob, cat]) await includes(tab, 'pre', /^Guest \d+: anybody\?\n$/);
     const second = await browser!.open(link);
-    await bob.reload();
-    await say(bob, 'me');
-    for (const tab of [ann, second, bob]) await shows(tab, 'pre', 'anybody?\nme\n');
-    await Promise.all([ann, second, bob].map((tab) => tab.close()));
+    for (const tab of [ann, second]) await until(async () => (await textsOf(tab, 'option')).length === 3, pause);
+    await ann.run(() => void Object.assign(document.querySelector('select'), { selectedIndex: 1 }));
+    await say(ann, 'psst');
+    await say(second, 'all');
+    const linesOf = async (tab: Tab) =>
+      (await textsOf(tab, 'pre'))[0]!
+        .replaceAll(/Guest \d+: /g, '')
+        .split('\n')
+        .sort()
+        .join();
+    const others = async () => [await linesOf(bob), await linesOf(cat)].sort().join(' | ');
+    await until(async () => (await others()) === ',(private) psst,all,anybody? | ,all,anybody?', pause);
+    await until(async () => (await linesOf(second)) === ',(private) psst,all', pause);
+    await Promise.all([bob, cat].map((tab) => tab.close()));
+    await until(async () => (await textsOf(second, 'option')).length === 1, pause);
+    await say(ann, 'gone');
+    await includes(ann, 'pre', /\(private\) Guest \d+: gone\nA private line was lost/);
+    await Promise.all([ann, second].map((tab) => tab.close()));
+  });
+
+  test("the manual's room says that its link is damaged", async () => {
+    const ann = await browser!.open(`${await serveFromManual(0)}#room-1234`);
+    await includes(ann, 'p', /damaged/);
+    await ann.close();
   });
 
   test("the manual's friends get what they missed, and a used invite shows no error", async () => {
