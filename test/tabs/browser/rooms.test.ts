@@ -83,11 +83,12 @@ test('the room of the manual has at most 35 lines, with its form, and no `any`',
         .join();
     const others = async () => [await linesOf(bob), await linesOf(cat)].sort().join(' | ');
     await until(async () => (await others()) === ',(private) psst,all,anybody? | ,all,anybody?', pause);
-    await until(async () => (await linesOf(second)) === ',(private) psst,all', pause);
+    await includes(second, 'pre', /psst/);
+    expect(await linesOf(second)).toBe(',(private) psst,all');
     await Promise.all([bob, cat].map((tab) => tab.close()));
     await until(async () => (await textsOf(second, 'option')).length === 1, pause);
     await say(ann, 'gone');
-    await includes(ann, 'pre', /\(private\) Guest \d+: gone\nA private line was lost/);
+    await includes(ann, 'pre', /\(private\) Guest \d+: gone\nA line was lost/);
     await Promise.all([ann, second].map((tab) => tab.close()));
   });
 
