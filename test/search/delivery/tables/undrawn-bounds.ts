@@ -202,8 +202,9 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'send-window MAX_IN_FLIGHT',
   ],
   'It forgets that something was done, so that it can happen twice.': [
+    'event-copies MAX_SHOWN',
     'interrupted-wait MAX_USED_LINKS',
-    'stash MAX_RECEIPTS',
+    'stash MAX_CHANGES MAX_RECEIPTS',
     'trust-settings-sync MAX_KEPT_UNBLOCKS',
     'waiting-invites MAX_REDEEMED',
   ],
@@ -231,6 +232,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'version-replay MAX_LEFT_OUT',
   ],
   'It can drop a copy for gossipsub under `waitMs`, with `Dropped`. The search runs no libp2p.': ['bridge MAX_WAITING'],
+  'Further actions wait in their tab. The search runs no tabs.': ['action-forwarder MAX_UNANSWERED'],
   'It can drop unsaved work that a closed tab has left. The search runs no tabs.': [
     'action-receipts MAX_RECEIPTS',
     'state-replica MAX_NEWER_EDITS',
