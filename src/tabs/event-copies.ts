@@ -12,15 +12,15 @@ import { fingerprintOf } from '../wrapper/intercept/fingerprint.ts';
 import type { AgentParts } from '../wrapper/intercept/intercepted.ts';
 import { TARGET, type Copies } from '../wrapper/intercept/interception.ts';
 import { newId } from './action-entries.ts';
-import type { Holder } from './roving-app.ts';
+import type { Holder, Sender } from './roving-app.ts';
 
 /** More than the messages that come again after a holder has ended (our choice). */
 const MAX_SHOWN = 1_024;
 
 export interface CopyNews {
   readonly copy?: Rumor;
-  /** An event of the user, before its schema. */
-  readonly own?: MarkedData & { readonly id: RumorId };
+  /** An event of the user, before its schema. A tab knows `user` only once it has had the node. */
+  readonly own?: MarkedData & { readonly id: RumorId; readonly user: Sender | undefined };
 }
 
 export class EventCopies implements Copies {
@@ -52,7 +52,7 @@ export class EventCopies implements Copies {
   sent({ mark, data: given }: MarkedData): void {
     try {
       const data = structuredClone(this.#parts.source[TARGET]?.toWire({ mark, data: given }));
-      this.#post({ own: { mark, data, id: newId(32) as RumorId } });
+      this.#post({ own: { mark, data, id: newId(32) as RumorId, user: this.#holder.user } });
     } catch {
       // Nor can such an event be published, which is reported.
     }
@@ -72,8 +72,7 @@ export class EventCopies implements Copies {
     this.#copies.complete();
   }
 
-  #asReceived({ mark, data, id }: NonNullable<CopyNews['own']>): Rumor | undefined {
-    const { user } = this.#holder;
+  #asReceived({ mark, data, id, user = this.#holder.user }: NonNullable<CopyNews['own']>): Rumor | undefined {
     const rule = ruleOf(this.#parts.marks, mark);
     const checked = rule && validate(rule.schema, data);
     if (user === undefined || checked?.ok !== true) return undefined;
