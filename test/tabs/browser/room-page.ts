@@ -1,8 +1,17 @@
 /** A page of `hearsay/gossip` in Chromium, and friends of its user in this process. */
 import { afterAll, afterEach, describe } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { createIdentity, createNode, handlers, withGossip, wsTransport } from '../../../src/gossip.ts';
-import type { AgentEvent, HearsayNode, TabGossipApp, TabNode } from '../../../src/gossip.ts';
+import {
+  createIdentity,
+  createNode,
+  handlers,
+  withGossip,
+  wsTransport,
+  type AgentEvent,
+  type HearsayNode,
+  type TabGossipApp,
+  type TabNode,
+} from '../../../src/gossip.ts';
 import { findChromium, openBrowser, type Tab } from '../../browser/chromium.ts';
 import { bundle, serve } from '../../browser/web-server.ts';
 import { pause, until } from '../../support/until.ts';
