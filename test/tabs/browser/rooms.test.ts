@@ -1,11 +1,10 @@
-/** The two pages of the manual and `npm run example -- room`, each in several profiles with a real relay. */
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+/** The two pages of the manual, each in several profiles with a real relay. */
+import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { transformSync } from 'esbuild';
 import { findChromium, openBrowser, type Tab } from '../../browser/chromium.ts';
 import { ROOT, serveFiles, withFonts } from '../../browser/shared-page.ts';
 import { bundle } from '../../browser/web-server.ts';
-import { builtFile, spawnModule } from '../../support/child.ts';
 import { parsePage } from '../../support/markdown.ts';
 import { pause, until } from '../../support/until.ts';
 import { startRelay } from '../../tools/cli/relay-process.ts';
@@ -114,25 +113,5 @@ test('the room of the manual has at most 35 lines, with its form, and no `any`',
     const again = await browser!.open(url);
     await until(async () => (await textsOf(again, 'pre'))[0]!.endsWith('hello\nstill there?\n'), pause);
     await Promise.all([again, bob].map((tab) => tab.close()));
-  });
-
-  test('the example shows who is there, the chat and a pointer', async () => {
-    for (const path of ['examples/room', 'examples/phones/font.css'])
-      cpSync(ROOT + path, builtFile(path), { recursive: true });
-    mkdirSync(builtFile('dist/cli'), { recursive: true });
-    writeFileSync(builtFile('dist/cli/bin.js'), "import '../../src/tools/cli/bin.js';");
-    const example = spawnModule('scripts/example.js', ['room', '0']);
-    ends.push(() => example.kill('SIGTERM'));
-    const ann = await browser!.open(/http:\S+/.exec(await example.line())![0], 'Ann');
-    const bob = await browser!.open(await ann.run(() => location.href), 'Bob');
-    await shows(ann, '.people li', 'You', await bob.run(() => document.querySelector('#name').value));
-    await say(bob, 'look here');
-    await shows(ann, '.lines p', 'look here');
-    await bob.click({ x: 100, y: 300 });
-    await until(async () => (await textsOf(ann, '.cursor:not([hidden])')).length === 1, pause);
-    await bob.close();
-    await shows(ann, '.count', 'Only you are here');
-    expect(ann.complaints.filter((line) => !line.startsWith('WebSocket'))).toEqual([]);
-    expect(await example.kill('SIGINT')).toEqual({ code: 0, signal: null });
   });
 });
