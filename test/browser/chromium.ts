@@ -63,6 +63,8 @@ export interface Tab {
   picture(format?: 'png' | 'webp'): Promise<Uint8Array>;
   /** Starts V8's sampling profiler. The returned function stops it, and resolves with the text of a `.cpuprofile`. */
   startProfiler(): Promise<() => Promise<string>>;
+  /** Slows the page's main thread down by a factor. The returned function reads the ms that its tasks have taken. */
+  throttle?(factor: number): Promise<() => Promise<number>>;
   /** Cuts the browser off from the network, or connects it again. */
   setOffline(offline: boolean): Promise<void>;
   /** Freezes the page, as a phone does to a hidden one, and waits for its listeners of `freeze`. Or thaws it. */
@@ -343,6 +345,14 @@ export async function openBrowser(
       startProfiler: async () => {
         for (const method of ['enable', 'start']) await tell(`Profiler.${method}`);
         return async () => JSON.stringify((await tell('Profiler.stop'))['profile']);
+      },
+      throttle: async (rate) => {
+        await tell('Emulation.setCPUThrottlingRate', { rate });
+        await tell('Performance.enable');
+        return async () => {
+          const { metrics } = (await tell('Performance.getMetrics')) as { metrics?: { name: string; value: number }[] };
+          return 1_000 * (metrics?.find(({ name }) => name === 'TaskDuration')?.value ?? NaN);
+        };
       },
       setOffline: async (offline) =>
         void (await tell('Network.emulateNetworkConditions', {
