@@ -21,7 +21,7 @@ export type Person = z.infer<typeof PERSON>;
 export interface Page {
   say(line: Line): void;
   whisper(line: Aside): void;
-  onLine(line: Line | Aside, from: { readonly by: string }): void;
+  onLine(line: Line | Aside, from: { readonly by: string }): Promise<void>;
   /** The user's last lines for everybody. */
   ownLines(): Line[];
   onEarlier(lines: readonly Line[], by: string): void;
