@@ -111,6 +111,7 @@ function Steps({ story, switchTo, offer, canOffer }: Phones) {
 
 function Outcome({ story: { phones, hasOverlapped } }: { story: Story }) {
   const haveKeysSpread = phones.Cat.offers.includes('keys');
+  const isTentOffered = [phones.Ann, phones.Cat].every(({ offers }) => offers.includes('tent'));
   return (
     <div className="box outcome">
       <h2>{hasOverlapped ? 'The tent reached Cat.' : 'The tent reached Cat, with no two phones online together.'}</h2>
@@ -118,8 +119,10 @@ function Outcome({ story: { phones, hasOverlapped } }: { story: Story }) {
       <h2>{haveKeysSpread ? 'Cat has the keys, too.' : 'The keys stopped at Bob.'}</h2>
       <p>{haveKeysSpread ? 'Ann’s friends or her offer have changed.' : 'Ann offered them only to her own friends.'}</p>
       <p className="hint">
-        <b>Your turn.</b> Tap the tent on Cat’s phone, and ask for it. Ann finds the question under Chats, even if you
-        switch Cat off first.
+        <b>Your turn.</b>{' '}
+        {isTentOffered
+          ? 'Tap the tent on Cat’s phone, and ask for it. Ann finds the question under Chats, even if you switch Cat off first.'
+          : 'The tent is no longer on offer. Offer something else under Lend, and see who gets it.'}
       </p>
     </div>
   );

@@ -159,6 +159,20 @@ test('the command refuses an argument that is no port', () => {
     await find(phone('Ann'), '.entry', 'Cat: Tent for twoOn Friday?');
   });
 
+  test('an offer needs a title, and the guide no longer points to a tent that Ann has withdrawn', async () => {
+    await press(phone('Ann'), 'Lend', 'nav');
+    await press(phone('Ann'), 'Offer something');
+    await find(phone('Ann'), '[name=what]', '', 'focus');
+    await tab.write('   ');
+    expect(await phone('Ann').run(() => [...document.querySelectorAll('[name=what]:invalid')].length)).toBe(1);
+    await tab.press('Escape');
+    await find(phone('Ann'), 'body:not(:has(dialog))');
+    await find(tab, '.outcome .hint', 'Your turn. Tap the tent');
+    await press(phone('Ann'), 'Tent for two');
+    await press(phone('Ann'), 'Withdraw');
+    await find(tab, '.outcome .hint', 'Your turn. The tent is no longer on offer.');
+  });
+
   test('a second tab takes the phones over, and "Start again" erases them', async () => {
     const first = tab;
     tab = await browser.open(url);

@@ -74,6 +74,8 @@ function Editor({ first, saved, config, people, close }: EditorProps) {
           name="what"
           dir="auto"
           required
+          pattern=".*\S.*"
+          title="Say what it is."
           maxLength={80}
           value={draft.what}
           onChange={({ target }) => change({ what: target.value })}
