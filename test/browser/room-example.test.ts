@@ -20,7 +20,11 @@ interface Element {
   addEventListener(type: string, listener: () => void): void;
   requestSubmit(): void;
 }
-declare const document: { querySelector(name: string): Element; querySelectorAll(name: string): Iterable<Element> };
+declare const document: {
+  readonly hidden: boolean;
+  querySelector(name: string): Element;
+  querySelectorAll(name: string): Iterable<Element>;
+};
 declare const location: { readonly href: string };
 declare const localStorage: { setItem(key: string, value: string): void };
 
@@ -80,7 +84,7 @@ async function screenshot(tab: Tab, name: string): Promise<void> {
     const relay = `import { writeFileSync } from 'node:fs'; ${savePid} await import('../../src/tools/cli/bin.js');`;
     writeFileSync(builtFile('dist/cli/bin.js'), relay);
     browser = await openBrowser(withFonts(chromium!));
-    ann = await browser.openWindow!(`${await start()}?fbclid=abc`);
+    ann = await browser.open(`${await start()}?fbclid=abc`);
     await ann.emulate(LAPTOP);
     link = await ann.run(() => location.href);
   });
@@ -153,9 +157,19 @@ async function screenshot(tab: Tab, name: string): Promise<void> {
     await say(ann, 'too late');
     await shows(ann, '.people li', 'You', 'Bob');
     await say(ann, 'secret');
-    await shows(ann, '.problem', 'Cat is not here, so nothing was sent.');
     expect(await valueOf(ann, '#text')).toBe('secret');
+    await shows(ann, '.problem', 'Cat is not here, so nothing was sent.');
+  });
+
+  test('a person whose tab is hidden stays listed, and learns meanwhile that a private line is lost', async () => {
+    const cover = await browser.open('about:blank');
+    await cover.front!();
+    // A headless shell hides no tab.
+    if (!chromium!.path.endsWith('shell')) await until(() => ann.run(() => document.hidden), pause);
     await shows(ann, '[data-state=lost] p', 'too late');
+    expect(await textsOf(bob, '.people li')).toEqual(['You', 'Anna']);
+    await cover.close();
+    await ann.front!();
     await screenshot(ann, 'private');
     await fill(ann, 'select', '');
     await say(ann, 'all');
