@@ -11,6 +11,7 @@ const SECTIONS = {
   'Nodes and friends': ['HearsayNode', 'PalsHandle', 'Friend', 'SeenHandle', 'SeenEntry', 'Logger'],
   'Running apps': ['GossipApp', 'App', 'GossipStatus', 'AgentEvent', 'Explanation', 'PeerExplanation'],
   'Handlers and agents': ['Sender', 'EventPort', 'ItemAudience', 'Agent', 'Bowl', 'Marks'],
+  Rooms: ['RoomCalls', 'Members', 'Member'],
   Tabs: ['TabNode', 'TabApp', 'TabGossipApp'],
   Topics: ['Topic'],
   Errors: ['HearsayError'],

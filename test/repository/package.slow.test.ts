@@ -36,7 +36,7 @@ test('a build has a command that runs, and ships neither comments in JavaScript 
   const script = (name: string): Promise<unknown> =>
     import(new URL(`../../scripts/build/${name}`, import.meta.url).href);
   const { LAYERS } = (await script('layers.js')) as { readonly LAYERS: readonly string[][] };
-  const { WITH_NODE } = (await script('on-demand.js')) as { readonly WITH_NODE: readonly string[] };
+  const { EXCHANGE, WITH_NODE } = (await script('on-demand.js')) as { readonly WITH_NODE: readonly string[] };
   const checkout = mkdtempSync(join(tmpdir(), 'hearsay-build-'));
   try {
     for (const path of ['package.json', 'tsconfig.json', 'config', 'scripts'])
@@ -50,7 +50,7 @@ test('a build has a command that runs, and ships neither comments in JavaScript 
     for (const [, path = ''] of readFileSync(join(ROOT, 'package.json'), 'utf8').matchAll(/"\.\/dist\/(.*)\.js"/g))
       if (!/^(bundled|cli)\//.test(path)) stub(path);
     // The build fails unless the package reaches each file that its scripts name.
-    const named = [...LAYERS.flat(), ...WITH_NODE]
+    const named = [...LAYERS.flat(), ...WITH_NODE, EXCHANGE]
       .map((file) => file.replace(/^src\/|\.[jt]s$/g, ''))
       .filter((path) => path !== 'index');
     for (const path of named) stub(path);

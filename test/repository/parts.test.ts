@@ -109,8 +109,7 @@ describe('the API', () => {
     const [, list = ''] = /namespace hearsay_gossip \{\s*export \{([^}]*)\}/.exec(report) ?? [];
     const names = list.match(/\w+(?=,|\s*$)/g)?.filter((name) => !name.startsWith('GossipNode'));
     const ofCore = api.filter(({ entry, isBeta }) => entry === 'hearsay' && !isBeta).map(({ name }) => name);
-    // Its only option is beta.
-    expect(names?.toSorted()).toEqual(ofCore.filter((name) => name !== 'TabRunOptions').sort());
+    expect(names?.toSorted()).toEqual(ofCore.sort());
   });
 
   test('the table names each option in a type of the core that has `@beta`', () => {

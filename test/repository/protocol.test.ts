@@ -148,7 +148,15 @@ describe('reasons', () => {
     ].filter((reason) => /^[a-z-]+$/.test(reason));
     expect(refusals.length).toBeGreaterThan(8);
     // Only our own process gets these.
-    const local = ['bad-list', 'no-such-agent', 'no-such-path', 'too-many-blocked', 'too-many-lists', 'unreachable'];
+    const local = [
+      'bad-list',
+      'no-such-agent',
+      'no-such-path',
+      'not-here',
+      'too-many-blocked',
+      'too-many-lists',
+      'unreachable',
+    ];
     expect(unnamed(refusals).filter((reason) => !local.includes(reason))).toEqual([]);
   });
 });

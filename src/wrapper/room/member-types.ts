@@ -5,6 +5,7 @@ import type { PeerId } from '../../base/ids.ts';
 export interface Member<Value = unknown> {
   /** The id of their node, as in `by`. An `audience` and `app.ask` take it. */
   readonly id: PeerId;
+  /** The output of the schema `presence`. */
   readonly value: Value;
   /** Set for this node. */
   readonly isMe?: true;
@@ -14,7 +15,9 @@ export interface Member<Value = unknown> {
 export interface Members<Value = unknown> {
   /** This node comes first. A member stays the same object until its value changes. */
   readonly all: readonly Member<Value>[];
+  /** In the first emission, that is everybody. */
   readonly joined: readonly Member<Value>[];
+  /** Each with the last value that was listed. */
   readonly left: readonly Member<Value>[];
 }
 

@@ -5,8 +5,12 @@ import type { PeerId } from '../../base/ids.ts';
 /** The time from a request to its reply (our choice: that of a poke, and of a handler). */
 export const ASK_TIMEOUT_MS = 30_000;
 
+/** The `value` of the error `HEARSAY_REFUSED` from `app.ask`. @category Basics */
+export type AskRefusal =
+  'not-here' | 'unreachable' | 'no-handler' | 'not-accepted' | 'overloaded' | 'failed' | 'bad-reply';
+
 /** Each reason continues "The peer". */
-const REFUSALS = {
+const REFUSALS: Readonly<Record<AskRefusal, string>> = {
   'not-here': 'is neither a connected friend nor a member of the room, or `hear` and `tell` do not both admit it',
   unreachable: 'could not be dialled, or its link or its app has ended. The handler may have run',
   'no-handler': 'has no handler for it, runs an earlier release, or does not admit this node',
@@ -15,9 +19,6 @@ const REFUSALS = {
   failed: 'has failed in its handler',
   'bad-reply': 'has a result that does not fit `reply`',
 };
-
-/** The `value` of the error `HEARSAY_REFUSED` from `app.ask`. @category Basics */
-export type AskRefusal = keyof typeof REFUSALS;
 
 export function isAskRefusal(reason: unknown): reason is AskRefusal {
   return typeof reason === 'string' && Object.hasOwn(REFUSALS, reason);

@@ -20,6 +20,14 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'delivery-cursor MAX_READ_AHEAD',
     'event-place MAX_COUNT MAX_PAUSE_MS',
   ],
+  'It concerns the members of a room, private lines or requests, which enter no log. The search of reach runs those.': [
+    'asker MAX_OPEN_REQUESTS MAX_RUNNING_PER_PEER',
+    'line-receiver MAX_RECENT',
+    'line-sender MAX_LINE_AGE_MS',
+    'member-record MAX_ADDRESS_BYTES MAX_LINKS MAX_STATE_BYTES MAX_VALUE_BYTES',
+    'responder MAX_RUNNING',
+    'roster MAX_MEMBERS MAX_RECORDS_PER_S',
+  ],
   'It refuses a call or an option, and the caller gets the error.': [
     'config MAX_PASS_WAIT_MS',
     'device-link-server MAX_REQUESTS',
