@@ -73,7 +73,7 @@ export function linkEvents(options: NetworkLayerOptions, parts: NetworkParts, di
     onMessage: (peer, message) => parts.releaseCheck.received(peer, message),
     onBulkPiece: (...piece) => parts.bulkTransfers.received(...piece),
     onDrained: (peer) => parts.router.drained(peer),
-    onDown: (peer, reason, isBroken) => {
+    onDown: (peer, reason, isBroken, isSettled) => {
       parts.addresses.linkDown(peer);
       const dialled = parts.connections.get(peer)?.link?.address;
       if (dialled !== undefined) parts.bootstrap.ended(dialled, reason === CROWDED);
@@ -81,7 +81,7 @@ export function linkEvents(options: NetworkLayerOptions, parts: NetworkParts, di
       parts.driver.dispatch({ type: 'LinkLost', peer, reason, isBroken });
       events.emit({ type: 'link-down', peer, reason });
       parts.releaseCheck.linkDown(peer);
-      parts.router.linkDown(peer);
+      parts.router.linkDown(peer, isSettled);
       deliverLink({ type: 'down', peer });
       parts.overlays.linkDown(peer);
     },

@@ -10,6 +10,8 @@ export const LOST = 'lost';
 
 /** The goaway reason of a node that is short of links and evicts one. */
 export const CROWDED = 'crowded';
+/** The goaway reason of a dialler that has no use for the link, and has answered each poke that it has read. */
+export const UNNEEDED = 'unneeded';
 
 export type LinkLimits = Pick<
   NodeLimits,

@@ -2,7 +2,7 @@
 import { assert, assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SecureChannel } from '../channel/channel.ts';
-import type { ConnectionId, LinkEffect, Reading } from '../link-core/inputs-and-effects.ts';
+import { UNNEEDED, type ConnectionId, type LinkEffect, type Reading } from '../link-core/inputs-and-effects.ts';
 import { ReorderBuffer } from '../link-core/reorder-buffer.ts';
 import type { ConnectionIoAdapter } from './connection-io-adapter.ts';
 import type { LinksOptions } from './options.ts';
@@ -72,8 +72,7 @@ export class LinkEffectRunner {
       case 'Switch':
         return this.#switch(effect.peer, effect.connection);
       case 'Down':
-        this.#openLinks.delete(effect.peer);
-        return this.#eventQueue.add(() => events.onDown(effect.peer, effect.reason, effect.isBroken));
+        return this.#down(effect.peer, effect.reason, effect.isBroken);
       case 'Drained':
         return this.#eventQueue.add(() => events.onDrained(effect.peer));
       case 'Goaway':
@@ -110,6 +109,12 @@ export class LinkEffectRunner {
       ...(connection?.channel?.isProxied === true && { isProxied: true }),
     };
     this.#eventQueue.add(() => this.#options.events.onUp(peer, info));
+  }
+
+  #down(peer: PeerId, reason: string, isBroken: boolean): void {
+    this.#openLinks.delete(peer);
+    const isSettled = reason === UNNEEDED && this.#connections.of(peer).length === 1;
+    this.#eventQueue.add(() => this.#options.events.onDown(peer, reason, isBroken, isSettled));
   }
 
   #switch(peer: PeerId, id: ConnectionId): void {

@@ -25,8 +25,11 @@ export interface LinkEvents {
    * the address of the new connection, if we dialled it.
    */
   onMoved(peer: PeerId, isRelayed: boolean, dialled: string | undefined): void;
-  /** The link is gone. The last messages may not have arrived. `isBroken`: neither side ended it. */
-  onDown(peer: PeerId, reason: string, isBroken: boolean): void;
+  /**
+   * The link is gone. The last messages may not have arrived. `isBroken`: neither side ended it. `isSettled`: the
+   * goaway `unneeded` ended its only connection, and so has followed all messages of its sender.
+   */
+  onDown(peer: PeerId, reason: string, isBroken: boolean, isSettled?: boolean): void;
   /** Delivers one message. The bytes may be a view of a frame of up to 64 KiB, so copy a small part to retain it. */
   onMessage(peer: PeerId, message: Uint8Array): void;
   /** Delivers a piece of a bulk transfer, of which `leftBytes` remain. The receiver may retain the bytes. */

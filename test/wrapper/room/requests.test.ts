@@ -225,3 +225,18 @@ describe('mistakes', () => {
     expect(wrap(EVENTS.price, handlers({ price: () => 1 }, { price: 'price' }))).toThrow(/only `receive`/);
   });
 });
+
+test('a request that crosses the close of an idle link runs once, over the next link', async () => {
+  const venue = new Venue();
+  const guests = await venue.fill(9);
+  const [ann, far] = [guests[0]!, farFrom(guests[0]!, guests)];
+  expect(await venue.outcomeAfter(0, ann.app.ask(far.id, 'price', 'figs'))).toBe(4);
+  const reasons: string[] = [];
+  far.node.events$.subscribe(
+    (event) => event.type === 'link-down' && event.peer === ann.id && reasons.push(event.reason),
+  );
+  const asking = far.app.ask(ann.id, 'price', 'plums');
+  venue.clock.advance(1_000);
+  expect(await venue.outcomeAfter(3_000, asking)).toBe(5);
+  expect([ann.asked, reasons[0]]).toEqual([['plums'], 'unneeded']);
+});

@@ -21,8 +21,9 @@ export interface OutgoingWatch {
 
 /** A poke from this node that awaits its answer. */
 export interface OutgoingPoke {
-  /** The encoded poke while it waits for a link. `undefined` once sent. */
-  message: Uint8Array | undefined;
+  readonly message: Uint8Array;
+  /** False while it waits for a link. */
+  isSent: boolean;
   readonly answer: (refused: string | undefined) => void;
   readonly cancel: () => void;
 }

@@ -358,7 +358,7 @@ test('after 2^32 - 1, numbers start again at 0 and skip those in use', () => {
   expect(session.number()).toBe(2 ** 32 - 2);
   session.watches.set(2 ** 32 - 1, watch);
   session.watches.set(1, watch);
-  session.pokes.set(2, { message: undefined, answer: () => undefined, cancel: () => undefined });
+  session.pokes.set(2, { message: new Uint8Array(1), isSent: true, answer: () => undefined, cancel: () => undefined });
   session.barriers.set(3, { finish: () => undefined, answered: false });
   expect([session.number(), session.number()]).toEqual([0, 4]);
 });
