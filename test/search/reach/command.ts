@@ -56,6 +56,7 @@ async function search(values: Values, pool: ReachPool): Promise<readonly number[
   const waiting = plans.values();
   const failed: number[] = [];
   const sums = { duties: 0, checked: 0, superseded: 0, cpuMs: 0 };
+  const members = { lists: 0, whispers: 0, told: 0, replies: 0 };
   async function work(): Promise<void> {
     for (const plan of waiting) {
       if (mutant !== undefined && failed.length > 0) return;
@@ -64,6 +65,7 @@ async function search(values: Values, pool: ReachPool): Promise<readonly number[
       sums.duties += outcome.duties;
       sums.checked += outcome.order.checked;
       sums.superseded += outcome.order.superseded;
+      for (const key of ['lists', 'whispers', 'told', 'replies'] as const) members[key] += outcome.members[key];
       sums.cpuMs += cpuMs;
       outcome.lines.forEach(print);
       const { violation } = outcome;
@@ -79,6 +81,8 @@ async function search(values: Values, pool: ReachPool): Promise<readonly number[
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
   const each = Math.round(sums.cpuMs / plans.length);
   const order = `${sums.checked} lines in order, ${sums.superseded} superseded`;
+  const { lists, whispers, told, replies } = members;
+  print(`${lists} lists of members. ${whispers} private lines arrived, ${told} were reported. ${replies} replies.`);
   print(`${failed.length} of ${plans.length} fail. ${sums.duties} duties. ${order}. ${each} ms of CPU each.`);
   return failed;
 }

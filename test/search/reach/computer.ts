@@ -11,6 +11,7 @@ import { machine } from '../machine/machine.ts';
 import * as earlier from './earlier-release.ts';
 import { Host } from './host.ts';
 import type { Internet } from './internet.ts';
+import { runMemberApp, type MemberApp, type MemberListener } from './member-app.ts';
 import type { HostPlan } from './plan.ts';
 import * as present from './present-release.ts';
 
@@ -25,10 +26,18 @@ export class Computer extends Host {
   readonly id: string;
   readonly isEarlier: boolean;
   readonly heard = new Set<string>();
+  /** The addresses that its node has found on its interfaces. */
+  readonly ipsSoFar = new Set<string>();
   /** The lines that its apps have reported as `superseded`. */
   superseded = 0;
   /** By topic. */
   readonly neighbours = new Map<string, Set<string>>();
+  /** The apps in which it is a member, by topic. */
+  readonly rooms = new Map<string, MemberApp>();
+  listenerOf: ((topic: string) => MemberListener) | undefined;
+  /** Sees each message of a link, once it is decrypted. */
+  onPlaintext: ((message: Uint8Array) => void) | undefined;
+  onLinkDown: (peer: string) => void = () => undefined;
   onEvent: (event: NodeEvent) => void = () => undefined;
   /** Called at the first delivery of each line of an app. */
   onLine: (text: string) => void = () => undefined;
@@ -80,13 +89,14 @@ export class Computer extends Host {
     machine.disks.set(name, this.#disk);
     const relay = server === 'relay' ? relayConfig({ ...RELAY, url: this.url }) : undefined;
     const { onWake, onHost } = this.#seams;
+    const onPlaintext = (message: Uint8Array): void => this.onPlaintext?.(message);
     const transports = [Object.assign(sockets, { onWake })];
     const given = { dir: name, identity: identityFromSeed(this.#seed), transports, direct: false, clock };
     this.node = await machine.time.until(
       startNode({ ...given, ...(relay?.node ?? this.#options) }, relay?.limits, {
         random: seededRandom(`node ${name} ${machine.random.below(2 ** 32)}`),
         newSecret: () => machine.fill(new Uint8Array(32)),
-        makeLinks: (options) => Object.assign(new Links(Object.assign(options, { onWake })), { onHost }),
+        makeLinks: (options) => Object.assign(new Links(Object.assign(options, { onWake, onPlaintext })), { onHost }),
       }),
     );
     this.node.events$.subscribe((event) => isAlive && this.#saw(event));
@@ -100,7 +110,9 @@ export class Computer extends Host {
     if (hasFriends && this.plan.server !== 'relay') await this.#run(node, 'friends', { hops: 1 });
     for (const [name, way] of Object.entries(this.plan.topics)) {
       const trust = { ...(way !== 'tell' && { hear: 'anybody' }), ...(way !== 'hear' && { tell: 'anybody' }) };
-      await (name.startsWith('app') ? this.#run(node, name, { hops: 15, ...trust }) : this.#join(node, name));
+      const isMember = way === 'both' && this.plan.hasPresence === true && !this.isEarlier;
+      if (!name.startsWith('app')) await this.#join(node, name);
+      else await (isMember ? this.#enter(node, name) : this.#run(node, name, { hops: 15, ...trust }));
     }
   }
 
@@ -125,7 +137,7 @@ export class Computer extends Host {
     this.#disk.process += 1;
     this.node = undefined;
     this.isOpen = false;
-    for (const all of [this.wakers, this.neighbours, this.#publishers]) all.clear();
+    for (const all of [this.wakers, this.neighbours, this.rooms, this.#publishers]) all.clear();
   }
 
   /** See `SEAMS` in reach-pool.ts. */
@@ -137,6 +149,7 @@ export class Computer extends Host {
       },
       onHost: (run) => {
         machine.localHosts = [...this.ips, ...(this.hasContainer ? ['172.17.0.1'] : [])];
+        for (const ip of machine.localHosts) this.ipsSoFar.add(ip);
         return run();
       },
     };
@@ -162,17 +175,31 @@ export class Computer extends Host {
     if (event.type === 'neighbor-down') this.neighbours.get(event.topic)?.delete(event.peer);
     if (event.type === 'neighbor-up')
       this.neighbours.set(event.topic, (this.neighbours.get(event.topic) ?? new Set<string>()).add(event.peer));
+    if (event.type === 'link-down') this.onLinkDown(event.peer);
     this.onEvent(event);
   }
 
+  readonly #hear = (text: string): void => {
+    if (!this.heard.has(text)) this.onLine(text);
+    this.heard.add(text);
+  };
+
+  readonly #count = ({ value }: { readonly value?: unknown }): void => {
+    this.superseded += Number(value === 'superseded');
+  };
+
+  async #enter(node: HearsayNode, name: string): Promise<void> {
+    const member = await runMemberApp(node, name, this.#hear, this.listenerOf!(name));
+    member.app.events$.subscribe(this.#count);
+    this.rooms.set(name, member);
+    this.#publishers.set(name, (text) => member.app.publish('line', text));
+  }
+
   async #run(node: HearsayNode, name: string, config: object): Promise<void> {
-    const emitter = new EventEmitter().on('line', (text: string) => {
-      if (!this.heard.has(text)) this.onLine(text);
-      this.heard.add(text);
-    });
+    const emitter = new EventEmitter().on('line', this.#hear);
     const agent = this.#release.withGossip(emitter, { events: { line: { schema: String } }, ...config });
     const app = await machine.time.until(node.run(name, agent));
-    app.events$.subscribe(({ value }) => void (this.superseded += Number(value === 'superseded')));
+    app.events$.subscribe(this.#count);
     this.#publishers.set(name, (text) => app.publish('line', text));
   }
 

@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import type { Change } from '../pool.ts';
 import type { WRITTEN } from './written-plans.ts';
 import { DIAL_MUTANTS } from './dial-mutants.ts';
+import { MEMBER_MUTANTS } from './member-mutants.ts';
 
 export interface Mutant {
   readonly fault: string;
@@ -21,6 +22,7 @@ const CONNECTIONS = 'peers/connections/connection-manager.ts';
 
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...DIAL_MUTANTS,
+  ...MEMBER_MUTANTS,
   'relay-is-one-host': {
     fault: 'the guard allows three dials a minute for a whole relay, which introduces everybody',
     changes: [

@@ -65,6 +65,12 @@ export class Oracle<Party extends AnyParty> {
     return host !== guest && areOn && isNew && (dials(guest, host) || this.#viaRelay(host));
   }
 
+  /** Whether a member can dial another, whose address record it has. */
+  canDial(a: Party, b: Party): boolean {
+    const hasRelay = this.#named(b).some(({ plan }) => plan.server === 'relay' || plan.relaysForAnybody === true);
+    return hasRelay || (dials(a, b) && ['public', 'lan'].includes(b.plan.kind));
+  }
+
   /** Whether a names b, remembers b, or is introduced to b by a common bootstrap node, and can then dial b. */
   #finds(topic: string, a: Party, b: Party): boolean {
     if (a.plan.bootstrap.includes(b.plan.name)) return true;
@@ -103,4 +109,12 @@ function dials({ plan: from }: AnyParty, { plan: to }: AnyParty): boolean {
 export function mayDial({ setUp }: Plan, from: HostPlan, ip: string): boolean {
   const isPrivate = /^(127|172|192\.168)\./.test(ip);
   return !isPrivate || setUp === 'friends' || (from.kind === 'lan' && ip.startsWith('172.'));
+}
+
+/**
+ * "A node tells its private addresses only to its friends, and to peers whose link is itself private." Loopback is
+ * left out, since it names no host.
+ */
+export function forbiddenIpsIn(plan: Plan, reader: HostPlan, plaintext: string): readonly string[] {
+  return plaintext.match(/(?<=ws:\/\/)(172|192)\.[\d.]+(?=:)/g)?.filter((ip) => !mayDial(plan, reader, ip)) ?? [];
 }

@@ -1,6 +1,7 @@
 /** Draws a network, the options that the manual teaches for it, and what happens in it. */
 import { seededRandom, type Random } from '../../../src/base/random.ts';
 import { withDns, type ResolverPlan } from './dns-plan.ts';
+import { withPresence } from './member-plan.ts';
 import { withNewAddresses } from './new-address-plan.ts';
 
 /** `lan` is an office or a Docker network. `ipv6` is a home whose router blocks inbound IPv6. */
@@ -25,6 +26,8 @@ export interface HostPlan {
   readonly namesInJoin?: boolean;
   /** It runs the previous release. */
   readonly isEarlier?: boolean;
+  /** It is a member of its rooms, which are its apps that go both ways, unless it runs the previous release. */
+  readonly hasPresence?: boolean;
   /** A name that starts with `app` is a wrapped app, and any other a topic of `node.join`. */
   readonly topics: Readonly<Record<string, Way>>;
 }
@@ -70,9 +73,8 @@ export function draw(seed: number): Plan {
   const latencyMs = choices.oneOf(5, 20, 80);
   const hosts = withEarlierReleases(new Choices(seededRandom(`releases ${seed}`)), network);
   const stalled = seed % 20 === 0 ? withStalls(choices, network, steps) : steps;
-  return withNewAddresses(
-    withDns({ seed, setUp, latencyMs, hosts, steps: [...stalled, ...earlyInvites(seed, hosts)] }),
-  );
+  const plan = { seed, setUp, latencyMs, hosts, steps: [...stalled, ...earlyInvites(seed, hosts)] };
+  return withPresence(withNewAddresses(withDns(plan)));
 }
 
 class Choices {

@@ -8,10 +8,18 @@ export type ReachPool = Pool<Job, Result>;
 /** 2,000 pages take minutes of CPU. */
 const PROGRAM = { entry: 'reach/worker.ts', patienceMs: 30 * 60_000 };
 
-/** `#platform` knows one computer for each process. These give each node its own interfaces and wake-ups. */
+/**
+ * `#platform` knows one computer for each process. These give each node its own interfaces and wake-ups, and show the
+ * messages that it decrypts.
+ */
 const SEAMS: readonly Change[] = [
   { file: 'src/network/relay/relay-client.ts', code: '= onWake(', changed: '= inner.onWake(' },
   { file: 'src/transport/links/links.ts', code: '= onWake(', changed: '= options.onWake(' },
+  {
+    file: 'src/transport/links/links.ts',
+    code: 'this.#options.events.onMessage(peer, next)',
+    changed: '(this.#options.onPlaintext(next), this.#options.events.onMessage(peer, next))',
+  },
   {
     file: 'src/network/peers/addresses/direct-addresses.ts',
     code: '= localAddresses;',

@@ -26,10 +26,21 @@ test('the seeds draw partitions, and the previous release as a user, a member an
   expect(plans.filter(({ steps }) => steps.some((step) => step.do === 'partition')).length).toBeGreaterThan(20);
 });
 
-test('the oracle imports only the types of the plan', () => {
-  const source = readFileSync(new URL('oracle.ts', import.meta.url), 'utf8');
-  expect(source.match(/^import .*$/gm)).toEqual([expect.stringMatching(/^import type .* from '\.\/plan\.ts';$/)]);
+test('the seeds draw rooms of members alone, and beside nodes without presence and of the previous release', () => {
+  const rooms = SEEDS.map((seed) => draw(seed).hosts.filter(({ topics }) => topics['app0'] === 'both'));
+  const mixes = rooms
+    .filter((hosts) => hosts.some(({ hasPresence }) => hasPresence))
+    .map((hosts) => `${hosts.some(({ hasPresence }) => !hasPresence)} ${hosts.some(({ isEarlier }) => isEarlier)}`);
+  expect(mixes).toEqual(expect.arrayContaining(['false false', 'true false', 'false true']));
 });
+
+test.each(['oracle.ts', 'author-order.ts', 'member-lists.ts', 'direct-messages.ts'])(
+  'the oracle %s imports only the types of the plan',
+  (file) => {
+    const imports = readFileSync(new URL(file, import.meta.url), 'utf8').match(/^import .*$/gm) ?? [];
+    expect(imports.filter((line) => !/^import type .* from '\.\/plan\.ts';$/.test(line))).toEqual([]);
+  },
+);
 
 /** Runs a written plan, which must hold. @returns its log */
 async function logOf(hosts: readonly HostPlan[], steps: readonly Step[]): Promise<readonly string[]> {

@@ -1,9 +1,10 @@
-/** Runs one plan, up to the first pair that the manual connects and the nodes do not, or a line out of order. */
+/** Runs one plan, up to the first pair that the manual connects and the nodes do not, or another broken promise. */
 import { machine } from '../machine/machine.ts';
 import { AuthorOrder } from './author-order.ts';
 import { Computer } from './computer.ts';
 import { Internet } from './internet.ts';
-import { mayDial, Oracle } from './oracle.ts';
+import { Members, type MemberCounts } from './members.ts';
+import { forbiddenIpsIn, mayDial, Oracle } from './oracle.ts';
 import type { HostPlan, Kind, Plan, Step } from './plan.ts';
 
 /** "After a partition heals, the halves normally merge within five minutes." */
@@ -32,6 +33,7 @@ export interface Outcome {
   readonly duties: number;
   /** The deliveries whose order was checked, and the lines that came too late for it. */
   readonly order: { readonly checked: number; readonly superseded: number };
+  readonly members: MemberCounts;
   readonly lines: readonly string[];
 }
 
@@ -51,6 +53,7 @@ class Run {
   readonly #internet: Internet;
   readonly #computers: readonly Computer[];
   readonly #oracle: Oracle<Computer>;
+  readonly #members: Members;
   readonly #order = new AuthorOrder();
   readonly #lines: string[] = [];
   /** Their users have given them an invite, which names private addresses. */
@@ -71,11 +74,14 @@ class Run {
     this.#internet.onStarved = ({ plan: { name } }) => this.#broke('starved', `${name} leaves its app no lookup`);
     this.#computers = plan.hosts.map((host) => this.#newComputer(host));
     this.#oracle = new Oracle(this.#computers);
+    const all = this.#internet.hosts as Computer[];
+    this.#members = new Members(plan.seed, all, this.#oracle, (kind, text) => this.#broke(kind, text));
   }
 
   async toEnd(): Promise<Outcome> {
     for (const step of this.#plan.steps) {
       this.#log('step', step);
+      this.#members.stir('host' in step ? this.#named(step.host) : undefined);
       await this.#talk();
       await this.#take(step).catch((error: Error) => this.#broke('call-fails', `${error.stack}`));
       if (this.#violation !== undefined) break;
@@ -83,7 +89,8 @@ class Run {
     }
     const superseded = this.#computers.reduce((sum, one) => sum + one.superseded, 0);
     const order = { checked: this.#order.checked, superseded };
-    const outcome = { plan: this.#plan, violation: this.#violation, duties: this.#duties, order, lines: this.#lines };
+    const counts = { duties: this.#duties, order, members: this.#members.counts };
+    const outcome = { plan: this.#plan, violation: this.#violation, ...counts, lines: this.#lines };
     machine.uncaught = () => undefined;
     for (const computer of this.#internet.hosts as Computer[]) computer.kill();
     await machine.time.pass(1);
@@ -115,7 +122,7 @@ class Run {
       case 'start':
         return host.start();
       case 'open':
-        return host.open(this.#plan.setUp === 'friends');
+        return this.#open(host, this.#plan.setUp === 'friends');
       case 'stop':
         return host.stop();
       case 'kill':
@@ -137,6 +144,12 @@ class Run {
       case 'visitors':
         return this.#visit(host, step.count);
     }
+  }
+
+  async #open(host: Computer, hasFriends: boolean): Promise<void> {
+    if (host.isOpen) return;
+    await host.open(hasFriends);
+    this.#members.opened(host);
   }
 
   /** Lets some members of each topic send lines until each reader has one of each. */
@@ -164,6 +177,7 @@ class Run {
         const members = [author, ...this.#oracle.audience(topic, author)];
         this.#oracle.remember(topic, members, (a, b) => a.neighbours.get(topic)?.has(b.id) === true);
       }
+    await this.#members.check(PATIENCE_MS);
   }
 
   #dutiesNow(): readonly Duty[] {
@@ -251,8 +265,9 @@ class Run {
   /** Reachable members come and go, one after another. */
   async #visit(host: Computer, count: number): Promise<void> {
     const topics = Object.fromEntries(Object.keys(host.plan.topics).map((topic) => [topic, 'both' as const]));
+    const { hasPresence = false } = host.plan;
     for (let left = host.isOpen ? count : 0; left > 0; left -= 1) {
-      const visitor = await this.#startVisitor({ kind: 'public', bootstrap: [host.plan.name], topics });
+      const visitor = await this.#startVisitor({ kind: 'public', bootstrap: [host.plan.name], topics, hasPresence });
       await machine.time.pass(4_000);
       await visitor.stop();
     }
@@ -261,7 +276,7 @@ class Run {
   async #startVisitor(given: Omit<HostPlan, 'name' | 'site'>, site = -1): Promise<Computer> {
     const visitor = this.#newComputer({ name: `V${this.#internet.hosts.length}`, site, ...given });
     await visitor.start();
-    await visitor.open(false);
+    await this.#open(visitor, false);
     return visitor;
   }
 
@@ -296,7 +311,20 @@ class Run {
       const fault = this.#order.heard(computer, text);
       if (fault !== undefined) this.#broke('order', fault);
     };
+    computer.listenerOf = (topic) => this.#members.listenerOf(computer, topic);
+    if (this.#plan.hosts.some(({ hasPresence }) => hasPresence))
+      computer.onPlaintext = (message) => this.#read(computer, message);
     return computer;
+  }
+
+  #read(reader: Computer, { buffer, byteOffset, length }: Uint8Array): void {
+    const plaintext = Buffer.from(buffer, byteOffset, length).toString('latin1');
+    this.#members.read(reader, plaintext);
+    if (this.#guests.has(reader.plan)) return;
+    // "A friend or neighbour on 0.12 sends its own to everybody."
+    for (const ip of forbiddenIpsIn(this.#plan, reader.plan, plaintext))
+      if (!(this.#internet.hosts as Computer[]).some((one) => one.isEarlier && one.ipsSoFar.has(ip)))
+        this.#broke('private-address', `${reader.plan.name} has learned ${ip}`);
   }
 
   #named(name: string): Computer | undefined {

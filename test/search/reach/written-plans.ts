@@ -86,7 +86,15 @@ function calledBeforeOwnDial(): Plan {
   return planOf(hosts, [...hosts.flatMap(arrive), ...invites, ...restart, ...last], 'friends');
 }
 
+/** More members than a node has neighbours, each behind its own router. One of them dies. */
+function roomOfHomes(): Plan {
+  const users = Array.from({ length: 14 }, (_, at) => user(`U${at}`, 'nat', 1 + at, { hasPresence: true }));
+  const hosts = [RELAY, ...users];
+  return planOf(hosts, [...hosts.flatMap(arrive), { do: 'kill', host: 'U0' }], 'relay');
+}
+
 export const WRITTEN = {
+  roomOfHomes: roomOfHomes(),
   twoPasts: twoPasts(),
   calledBeforeOwnDial: calledBeforeOwnDial(),
   lateMember: lateOpening('both'),
