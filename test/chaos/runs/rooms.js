@@ -1,7 +1,8 @@
 // 60 nodes and three pages in Chromium chat in ten rooms, which they find through two instances of `hearsay relay`.
-// The instances restart one after the other, and then each room gets a newcomer. Each line is published once, and must
-// reach each room mate once, and nobody else. Needs what namespaces.js needs, and `chromium`, `openssl`, `nginx` and
-// PostgreSQL.
+// The instances restart one after the other, each room gets a newcomer, and a member leaves each. After each stage, all
+// lists of members must be true, and everybody sends each room mate private lines and a request. Each message must
+// reach its readers once, in its author's order, and nobody else. Needs what namespaces.js needs, and `chromium`,
+// `openssl`, `nginx` and PostgreSQL.
 //   npm run chaos -- rooms [--build <the built checkout of another release>]
 //
 //   public network 203.0.113.0/24:    the servers of rooms-site.js (.10), the routers (.11 and up)
@@ -17,6 +18,7 @@ import { fileURLToPath } from 'node:url';
 import { build as bundle } from 'esbuild';
 import { addHome, addHost, DAN, inNetwork, ROUTERS, whyNot } from './namespaces.js';
 import { openPage } from './page-in-namespace.js';
+import { Duties, FAULTS } from './rooms-duties.js';
 import { INSTANCE_PORTS, ORIGIN, RELAY } from './rooms-site.js';
 
 const [ROOMS, NODES, NODES_PER_HOME] = [10, 60, 5];
@@ -29,6 +31,7 @@ const RUN_MS = 900_000;
 
 const here = (name) => fileURLToPath(new URL(name, import.meta.url));
 const range = (length, from = 0) => Array.from({ length }, (_, at) => from + at);
+const burstOf = (words) => range(3).map((at) => `${words}, ${at}`);
 const nodeOf = (number) => ({ name: `node-${number}`, room: `room-${number % ROOMS}` });
 const homesOf = (nodes, from) =>
   range(nodes / NODES_PER_HOME).map((home) => range(NODES_PER_HOME, from + home * NODES_PER_HOME).map(nodeOf));
@@ -52,9 +55,15 @@ export async function runRooms({ build, progress }) {
 
 async function play(scene, site, progress) {
   const stages = [];
+  const holds = () => stages.every((counts) => FAULTS.every((field) => counts[field] === 0));
   const stage = async (name, act) => {
+    // The counts include the earlier stages, so each further one would wait in vain.
+    if (!holds()) return;
     await act();
-    stages.push({ name, ...(await scene.settle()), usersOfInstances: await site('users') });
+    const quiet = await scene.settle();
+    await scene.write(name);
+    const { seconds, ...counts } = await scene.settle();
+    stages.push({ name, ...counts, seconds: [quiet.seconds, seconds], usersOfInstances: await site('users') });
     progress(JSON.stringify(stages.at(-1)));
   };
   await stage('arrival', async () => {
@@ -75,10 +84,14 @@ async function play(scene, site, progress) {
     await scene.enter(homesOf(ROOMS, NODES), []);
     await scene.say('with newcomers');
   });
+  await stage('departures', async () => {
+    await scene.leave(range(ROOMS).map((number) => nodeOf(number).name));
+    await scene.say('after the departures');
+  });
   // With all users at one instance, the run would prove nothing about two.
   const usesBoth = stages[0].usersOfInstances.every((users) => users > 0);
-  const ok = usesBoth && stages.every(({ missing, repeated, strayed }) => missing + repeated + strayed === 0);
-  return { ok, stages, printed: scene.printed, ...(!ok && { firstWithMissingLines: await scene.explain() }) };
+  const ok = usesBoth && holds();
+  return { ok, stages, printed: scene.printed, ...(!ok && (await scene.explain())) };
 }
 
 class Scene {
@@ -88,9 +101,7 @@ class Scene {
   #place;
   /** For each home, a caller of the functions of rooms-members.js. */
   #homes = [];
-  #roomOf = new Map();
-  /** For each person, the lines that room mates have published while the person was there. */
-  #due = new Map();
+  #duties = new Duties();
 
   constructor(build, place) {
     this.#build = build;
@@ -102,9 +113,9 @@ class Scene {
     const { dir } = this.#place;
     const certify = `req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=IP:${DAN}`;
     execFileSync('openssl', `${certify} -keyout key.pem -out cert.pem`.split(' '), { cwd: dir, stdio: 'ignore' });
-    const contents = `import { createNode, defineMarks, withGossip } from 'hearsay';
+    const contents = `import { createNode, handlers, withGossip } from 'hearsay';
       import { membersOf } from ${JSON.stringify(here('rooms-members.js'))};
-      Object.assign(window, membersOf({ createNode, defineMarks, withGossip }, 'chat'));`;
+      Object.assign(window, membersOf({ createNode, handlers, withGossip }, 'chat'));`;
     const stdin = { contents, resolveDir: this.#build };
     const { outputFiles } = await bundle({ stdin, tsconfigRaw: {}, bundle: true, format: 'esm', write: false });
     writeFileSync(join(dir, 'page.js'), outputFiles[0].text);
@@ -135,48 +146,50 @@ class Scene {
     ];
     const spaces = range(plans.length, this.#homes.length).map((at) => addHome(11 + at, NATS[at % NATS.length]));
     const homes = await Promise.all(plans.map(({ open }, at) => open(spaces[at])));
-    await Promise.all(homes.map((call, at) => call('start', plans[at].people, RELAY)));
+    const ids = new Map((await Promise.all(homes.map((call, at) => call('start', plans[at].people, RELAY)))).flat());
     this.#homes.push(...homes);
-    for (const { name, room } of plans.flatMap(({ people }) => people)) {
-      this.#roomOf.set(name, room);
-      this.#due.set(name, []);
-    }
+    for (const { name, room } of plans.flatMap(({ people }) => people)) this.#duties.entered(name, room, ids.get(name));
   }
 
-  /** Everybody publishes one line. */
+  async leave(names) {
+    await this.#askAll('leave', names);
+    for (const name of names) this.#duties.left(name);
+  }
+
+  /** Everybody publishes a burst of lines, and takes a new value. */
   async say(words) {
-    await this.#askAll('say', words);
-    for (const [name, due] of this.#due)
-      for (const [author, room] of this.#roomOf)
-        if (author !== name && room === this.#roomOf.get(name)) due.push(`${author}: ${words}`);
+    await this.#askAll('say', burstOf(words));
+    this.#duties.said(burstOf(words));
   }
 
-  /** Waits until no line is missing. @returns the counts of all lines so far, each once for each reader */
+  /** Everybody sends each room mate a burst of private lines, and a request. */
+  async write(words) {
+    await this.#askAll('write', this.#duties.letters(burstOf(words)));
+  }
+
+  /** Waits until nothing is missing, and all lists are true. @returns the counts of all stages so far */
   async settle() {
     const startMs = performance.now();
     for (;;) {
       const readers = await this.#readers();
       const sum = (field) => readers.reduce((total, reader) => total + reader[field].length, 0);
-      const counts = Object.fromEntries(['due', 'missing', 'repeated', 'strayed'].map((field) => [field, sum(field)]));
+      const counts = Object.fromEntries(FAULTS.map((field) => [field, sum(field)]));
       const waitedMs = performance.now() - startMs;
-      if (counts.missing === 0 || waitedMs > PATIENCE_MS) return { ...counts, seconds: Math.round(waitedMs / 1000) };
+      if (counts.missing + counts.wrongEntries === 0 || waitedMs > PATIENCE_MS)
+        return { due: this.#duties.due, ...counts, seconds: Math.round(waitedMs / 1000) };
       await sleep(500);
     }
   }
 
   async explain() {
-    const { name, missing } = (await this.#readers()).find((reader) => reader.missing.length > 0) ?? {};
-    return { name, missing, explain: new Map(await this.#askAll('explain')).get(name) };
+    const readers = (await this.#readers()).filter((one) => FAULTS.some((field) => one[field].length > 0));
+    readers.sort((one, other) => other.failures.length - one.failures.length);
+    const firstExplains = new Map(await this.#askAll('explain')).get(readers[0]?.name);
+    return { withFaults: readers.slice(0, 10), firstExplains };
   }
 
   async #readers() {
-    return (await this.#askAll('heard')).map(([name, heard]) => ({
-      name,
-      due: this.#due.get(name),
-      missing: this.#due.get(name).filter((line) => !heard.includes(line)),
-      repeated: heard.filter((line, at) => heard.indexOf(line) < at),
-      strayed: heard.filter((line) => this.#roomOf.get(line.split(':')[0]) !== this.#roomOf.get(name)),
-    }));
+    return (await this.#askAll('seen')).map(([name, seen]) => ({ name, ...this.#duties.faultsOf(name, seen) }));
   }
 
   async #askAll(...call) {
