@@ -3,7 +3,7 @@
 // lists of members must be true, and everybody sends each room mate private lines and a request. Each message must
 // reach its readers once, in its author's order, and nobody else. Needs what namespaces.js needs, and `chromium`,
 // `openssl`, `nginx` and PostgreSQL.
-//   npm run chaos -- rooms [--build <the built checkout of another release>]
+//   npm run chaos -- rooms [--build <another built checkout>]
 //
 //   public network 203.0.113.0/24:    the servers of rooms-site.js (.10), the routers (.11 and up)
 //   behind each router:               five nodes in one process, or one Chromium
