@@ -3,12 +3,12 @@ import { seededRandom } from '../../../src/base/random.ts';
 import type { HostPlan, Plan } from './plan.ts';
 
 /**
- * In two of three plans with apps, the hosts get `presence`, by draws of their own. In one of four such plans, a
+ * In one of three plans with apps, the hosts get `presence`, by draws of their own. In one of four such plans, a
  * quarter of them go without.
  */
 export function withPresence(plan: Plan): Plan {
   const random = seededRandom(`reach ${plan.seed}`).fork('presence');
-  if (random.below(3) === 0) return plan;
+  if (random.below(3) < 2) return plan;
   const isMixed = random.below(4) === 0;
   const drawn = (host: HostPlan): HostPlan =>
     hasRoom(host) && !(isMixed && random.below(4) === 0) ? { ...host, hasPresence: true } : host;
