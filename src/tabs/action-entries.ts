@@ -7,8 +7,13 @@ import { decodePayload, encodePayload } from '../marks/payload-cbor-codec.ts';
 import { checkToSend } from '../marks/strip-undeclared-fields.ts';
 import { fixedChoiceOf } from '../wrapper/effects/chosen-audience.ts';
 import { fingerprintOf } from '../wrapper/intercept/fingerprint.ts';
-import type { Origin } from './action-receipts.ts';
 import { isMessage } from './dropped-actions.ts';
+
+/**
+ * `prompt`: the action starts at once, so no page can have performed it. `inherited`: it is that of another page, which
+ * may wake up and ask for the result. `private`: no other page learns of it, so it needs no receipt.
+ */
+export type Origin = 'prompt' | 'waited' | 'inherited' | 'private';
 
 /** An action that is data. Under `TASK_MARK`, those are a target's event as `outgoing` has emitted it. */
 export interface Command extends MarkedData {

@@ -11,6 +11,7 @@ import { forget, save, type Agent, type Bowl, type Effect, type Effects, type Em
 import { isPromise, isStream, listOf } from '../base/effect-guards.ts';
 import { traitsOf, withTraits } from '../base/traits.ts';
 import { hostOf } from '../base/wrapper-host.ts';
+import type { Origin } from './action-entries.ts';
 import type { Intake } from './intake.ts';
 
 /** Twice the events that wait in a tab by default (our choice). */
@@ -20,12 +21,6 @@ const RECEIPTS = '/~/tabs/receipt/';
 /** A ring buffer of the receipts' ids. */
 const SLOTS = '/~/tabs/slot/';
 const NEXT_SLOT = '/~/tabs/next';
-
-/**
- * `prompt`: the action starts at once, so no page can have performed it. `inherited`: it is that of another page, which
- * may wake up and ask for the result. `private`: no other page learns of it, so it needs no receipt.
- */
-export type Origin = 'prompt' | 'waited' | 'inherited' | 'private';
 
 type Receipt = number | readonly [reply?: unknown];
 
