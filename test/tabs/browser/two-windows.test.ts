@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { friendOf, holds, inChromium, open, reportsOf, type RoomPage } from './room-page.ts';
 
-declare const { chat, tab, app, heard, senders, state, opens, hasNode }: RoomPage;
+declare const { chat, tab, app, heard, senders, reports, state, opens, hasNode }: RoomPage;
 declare const navigator: { readonly locks: { query(): Promise<{ pending: unknown[] }> } };
 declare const document: { readonly hidden: boolean };
 declare const dispatchEvent: (event: Event) => void;
@@ -43,6 +43,17 @@ inChromium('a window without the node', () => {
     await open(setup);
     await guest.run(() => chat.say('softly'));
     expect([await bob.linesFrom(guest), await reportsOf(guest)]).toEqual([['softly'], []]);
+  });
+
+  test('hears of a waiting line at the close of its app, and not at a hand-over', async () => {
+    const stranded = () => reports.filter(({ name }) => name === 'stranded').length;
+    const first = await open();
+    await (await friendOf(first)).app.close();
+    await first.run(() => app.publish('line', 'waits'));
+    const second = await open();
+    expect(await first.run(stranded)).toBe(0);
+    await second.run(() => app.close());
+    expect(await second.run(stranded)).toBe(1);
   });
 
   test("gives a note the readers of its own page's call", async () => {
