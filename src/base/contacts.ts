@@ -8,6 +8,8 @@ export interface Contacts {
   mayRead(reader: PeerId, peer: PeerId, whole: Uint8Array): boolean;
   /** Verifies a member's record, so that a poke can reach that member. Never throws. */
   introduce(peer: PeerId, record: Uint8Array): void;
+  /** Whether all of this node's bootstrap nodes have failed, and none is linked. */
+  isCutOff(): boolean;
   /** Calls back after each change of {@link own}. @returns a function that stops it */
   follow(changed: () => void): () => void;
 }
@@ -19,5 +21,6 @@ export const NO_CONTACTS: Contacts = {
   own: () => ({ shown: NO_RECORD, whole: NO_RECORD }),
   mayRead: () => false,
   introduce: () => undefined,
+  isCutOff: () => false,
   follow: () => () => undefined,
 };

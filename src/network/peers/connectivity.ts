@@ -42,13 +42,13 @@ export class Connectivity {
   }
 
   inOpenNetwork(name: string): Solitude {
-    return this.#isCutOff ? 'offline' : this.#port.overlays.solitudeOf(name);
+    return this.isCutOff ? 'offline' : this.#port.overlays.solitudeOf(name);
   }
 
   /** @param startedMs when the app started, by {@link now} */
   amongFriends(startedMs: number): Solitude {
     const { bootstrap, connections } = this.#port;
-    if (this.#isCutOff) return 'offline';
+    if (this.isCutOff) return 'offline';
     const hasRelay = connections.named.length > 0;
     if (!hasRelay && bootstrap.urls.length > 0) return 'connecting';
     const friends = [...connections.all].filter(({ isPal, reasons }) => isPal || reasons.size > 0);
@@ -73,7 +73,7 @@ export class Connectivity {
     this.#timer?.cancel();
   }
 
-  get #isCutOff(): boolean {
+  get isCutOff(): boolean {
     const { bootstrap, connections } = this.#port;
     return bootstrap.haveAllFailed && connections.named.length === 0;
   }

@@ -6,11 +6,15 @@
 /** The lines that await their answers (our choice: far below `limits.maxPendingPokes`). */
 const WINDOW = 64;
 /** The pause after a failed attempt (our choice: about the time of a reload). */
-const RETRY_MS = 1_000;
+export const RETRY_MS = 1_000;
 /** The lines are given up once this long has passed without an acknowledgement, while the member is here. */
 export const STALLED_MS = 30_000;
 /** The same while it is not (our choice: a node that has just started lists everybody within two seconds). */
 export const ABSENT_MS = 10_000;
+/** The same after this node's own outage (our choice: the member may share it, and dials again within half a minute). */
+const RETURN_MS = 45_000;
+/** The longest wait through an outage, and the age at which a start gives up a saved line: that of a room's history. */
+export const MAX_LINE_AGE_MS = 600_000;
 
 export interface Line {
   /** Rises with each line of the app. */
@@ -30,6 +34,7 @@ export class LineQueue {
   /** Set from a failure until the next attempt, which begins once all of this one is answered. */
   #retryMs: number | undefined;
   #progressMs: number;
+  #offlineMs = -Infinity;
 
   constructor(nowMs: number) {
     this.#progressMs = nowMs;
@@ -55,6 +60,11 @@ export class LineQueue {
     this.#lines.delete(number);
     this.#progressMs = nowMs;
     return line;
+  }
+
+  /** This node reaches nobody now, so the member's silence says nothing. */
+  offline(nowMs: number): void {
+    this.#offlineMs = nowMs;
   }
 
   /** A line in flight may still arrive, so nothing is given up before its answer. */
@@ -84,6 +94,7 @@ export class LineQueue {
   }
 
   #giveUpMs(isHere: boolean): number {
-    return this.#progressMs + (isHere ? STALLED_MS : ABSENT_MS);
+    const afterOutageMs = Math.min(this.#offlineMs + RETURN_MS, this.#progressMs + MAX_LINE_AGE_MS);
+    return Math.max(afterOutageMs, this.#progressMs + (isHere ? STALLED_MS : ABSENT_MS));
   }
 }

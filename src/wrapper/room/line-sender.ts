@@ -11,7 +11,7 @@ import { hostOf } from '../../base/wrapper-host.ts';
 import { LINE_POKE, NOT_ACCEPTED, ROOM_WIRE } from '../../marks/reserved-paths.ts';
 import { eventEffect } from '../effects/event-effects.ts';
 import { PrefixedNames } from '../saved/prefixed-names.ts';
-import { LineQueue, type Line } from './line-queue.ts';
+import { LineQueue, MAX_LINE_AGE_MS, RETRY_MS, type Line } from './line-queue.ts';
 import { itemsOf } from './member-record.ts';
 import type { Directory, RoomPort } from './room-port.ts';
 
@@ -20,8 +20,6 @@ export const LINE_NAMES: PrefixedNames<string> = new PrefixedNames(
   `${ROOM_WIRE}/line/`,
   (text) => typeof text === 'string',
 );
-/** A start gives up a saved line of this age, which is that of the oldest broadcast that a newcomer gets. */
-export const MAX_LINE_AGE_MS = 600_000;
 /** The memory that a line takes beside its bytes. */
 const BYTES_EACH = 512;
 
@@ -104,6 +102,7 @@ export class LineSender {
     if (queue === undefined) return [];
     const nowMs = this.#port.now();
     const isHere = this.#directory.isHere(to) && this.#port.run.core.config.hops > 0;
+    if (this.#port.isOffline()) queue.offline(nowMs);
     const isBlocked = bowl.trust?.isBlocked(to) === true;
     if (queue.isEmpty || isBlocked || queue.isOverdue(isHere, nowMs)) {
       this.#queues.delete(to);
@@ -112,7 +111,8 @@ export class LineSender {
     const taken = isHere ? queue.take(nowMs) : [];
     // Also for lines in flight, which may wait for a member who has just come back.
     this.#directory.introduce(to);
-    this.#port.reviewAt(queue.dueMs(isHere));
+    // No event tells the agent of an outage.
+    this.#port.reviewAt(Math.min(queue.dueMs(isHere), nowMs + RETRY_MS));
     return taken.map(({ number, previous, rumor }) =>
       poke(nameOf(number), to, bowl.agent, LINE_POKE, [number, previous, rumor]),
     );

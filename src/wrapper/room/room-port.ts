@@ -20,6 +20,8 @@ export interface RoomPort {
   readonly run: RoomOwner;
   /** Whether both `hear` and `tell` admit the peer. */
   admits(peer: PeerId): boolean;
+  /** Whether this node reaches nobody, and so cannot know who is here. */
+  isOffline(): boolean;
   /** The ms since the run began. It never goes back. */
   now(): number;
   /** Asks for a review at that time, or behind the queued events if it has passed. */

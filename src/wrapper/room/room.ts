@@ -77,7 +77,8 @@ export class Room implements RoomReaders {
     // Under `anybody`, the core hears only those whom it knows.
     const admits = (peer: PeerId): boolean =>
       core.mayTell(peer) && (core.config.hear === 'anybody' || core.mayHear(peer));
-    const port = { run, admits, now, reviewAt };
+    const isOffline = (): boolean => core.subscribers.size === 0 && host.contacts.isCutOff();
+    const port = { run, admits, isOffline, now, reviewAt };
     this.#port = port;
     this.#presence = presence && new Presence(presence, port, bowl);
     this.#lines = new LineSender(port, this.#presence ?? NOBODY, durable, bowl);
@@ -150,7 +151,7 @@ export class Room implements RoomReaders {
   mayAddress(id: PeerId, bowl: Bowl): boolean | undefined {
     if (this.#presence?.isRoom !== true) return undefined;
     this.#lines.expectRoom(bowl);
-    return this.#presence.isHere(id) || this.#port.now() < this.#unsureUntilMs;
+    return this.#presence.isHere(id) || this.#port.now() < this.#unsureUntilMs || this.#port.isOffline();
   }
 
   /** Sends an own message that has members among its readers. Its friends get it by the log. */

@@ -29,21 +29,28 @@ export interface GuestOptions {
 }
 
 export class Venue {
-  readonly clock = new ManualClock(Date.now());
+  /** It also runs the timers of dials, which it would otherwise outrun. */
+  readonly clock = Object.assign(new ManualClock(Date.now()), { isVirtual: true });
   readonly network = new TestNetwork();
-  #relay: Promise<{ readonly addresses: readonly string[] }> | undefined;
+  #relay: ReturnType<TestNetwork['node']> | undefined;
+
+  #startRelay(remains?: Remains): ReturnType<TestNetwork['node']> {
+    // As under `hearsay relay`.
+    const limits = { maxCalls: 1_000, maxCallsPerCallee: 64 };
+    return this.network.node('relay', { clock: this.clock, relay: 'anybody', discover: false, limits }, remains);
+  }
+
+  /** @returns a function that starts the relay again */
+  async stopRelay(): Promise<() => Promise<unknown>> {
+    const relay = await this.#relay!;
+    await inTime(this.clock, relay.close());
+    return () => (this.#relay = this.#startRelay(relay.remains));
+  }
 
   /** A member who, like a page, is reached only through the relay. */
   async enter(name: string, given: GuestOptions = {}) {
     const { clock } = this;
-    // As under `hearsay relay`.
-    const limits = { maxCalls: 1_000, maxCallsPerCallee: 64 };
-    const relay = await (this.#relay ??= this.network.node('relay', {
-      clock,
-      relay: 'anybody',
-      discover: false,
-      limits,
-    }));
+    const relay = await (this.#relay ??= this.#startRelay());
     const options: TestOptions = { clock, listen: false, direct: false, bootstrap: relay.addresses, ...given.node };
     const node = await this.network.node(name, options, given.remains);
     const guest = {

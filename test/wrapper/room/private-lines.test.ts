@@ -126,6 +126,21 @@ test.each([
   expect([bobAgain.whispers, annAgain.told('stranded')]).toEqual([whispers, stranded]);
 });
 
+test.each([
+  ['arrive after two minutes', 120_000, ['at its start', 'during it'], []],
+  ['are reported after ten', 610_000, [], ['member-unreached']],
+])('lines that wait through an outage of the relay %s', async (_, outageMs, whispers, stranded) => {
+  const [venue, ann, bob] = await pair();
+  const restart = await venue.stopRelay();
+  await ann.whisper(bob, 'at its start');
+  await venue.pass(20_000, 1_000);
+  await ann.whisper(bob, 'during it');
+  await venue.pass(outageMs - 20_000, 2_000);
+  await restart();
+  await venue.pass(45_000, 1_000);
+  expect([bob.whispers, ann.told('stranded'), ann.app.status.unconfirmed]).toEqual([whispers, stranded, 0]);
+});
+
 test('a close waits for a line that is on its way', async () => {
   const venue = new Venue();
   const guests = await venue.fill(9);

@@ -9,6 +9,7 @@ import { publicFormOf } from './address-record.ts';
 
 interface Parts {
   readonly addresses: AddressManager;
+  readonly connectivity: { readonly isCutOff: boolean };
   readonly guard: Pick<UntrustedAddressGuard, 'forgetDialsOf'>;
   readonly driver: Pick<ConnectionDriver, 'dispatch'>;
 }
@@ -45,6 +46,10 @@ export class MemberContacts implements Contacts {
     const learnt = addresses.learn(record);
     for (const address of addresses.of(peer)) guard.forgetDialsOf(peer, address);
     if (learnt.ok && learnt.changed) driver.dispatch({ type: 'AddressesChanged', peer });
+  }
+
+  isCutOff(): boolean {
+    return this.#parts.connectivity.isCutOff;
   }
 
   follow(changed: () => void): () => void {

@@ -22,8 +22,8 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
   ],
   'It concerns the members of a room, private lines or requests, which enter no log. The search of reach runs those.': [
     'asker MAX_OPEN_REQUESTS MAX_RUNNING_PER_PEER',
+    'line-queue MAX_LINE_AGE_MS',
     'line-receiver MAX_RECENT',
-    'line-sender MAX_LINE_AGE_MS',
     'member-record MAX_ADDRESS_BYTES MAX_LINKS MAX_STATE_BYTES MAX_VALUE_BYTES',
     'responder MAX_RUNNING',
     'roster MAX_MEMBERS MAX_RECORDS_PER_S',
