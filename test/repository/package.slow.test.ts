@@ -36,7 +36,7 @@ test('a build has a command that runs, and ships neither comments in JavaScript 
   const script = (name: string): Promise<unknown> =>
     import(new URL(`../../scripts/build/${name}`, import.meta.url).href);
   const { LAYERS } = (await script('layers.js')) as { readonly LAYERS: readonly string[][] };
-  const { EXCHANGE, WITH_NODE } = (await script('on-demand.js')) as { readonly WITH_NODE: readonly string[] };
+  const { EXCHANGE, WITH_NODE } = (await script('on-demand.js')) as { EXCHANGE: string; WITH_NODE: string[] };
   const checkout = mkdtempSync(join(tmpdir(), 'hearsay-build-'));
   try {
     for (const path of ['package.json', 'tsconfig.json', 'config', 'scripts'])

@@ -8,6 +8,8 @@ test.each([
   ['reply', { events: { price: { schema: z.string(), reply: z.number() } } }],
 ])('an app in a group refuses `%s`', async (field, options) => {
   const node = await new TestNetwork().node('ann');
-  const running = node.run('chat', withGossip({}, options), { in: await node.group('us') });
+  const running = node.run('chat', withGossip({}, options as { events: Record<string, z.ZodString> }), {
+    in: await node.group('us'),
+  });
   await expect(running).rejects.toMatchObject({ code: 'HEARSAY_NOT_SUPPORTED', field });
 });
