@@ -11,6 +11,8 @@ import type { Oracle } from './oracle.ts';
 const LIST_MS = 10_000;
 /** A line is given up after "30 s without an answer", and a request times out then. A dial may be under way. */
 const DIRECT_MS = 90_000;
+/** "While `status.connection` is `offline`, a line to any id waits, for up to ten minutes." */
+const OUTAGE_MS = 600_000;
 /** A reply at once, one within a link's idle second, and two for which the asker must hold the link. */
 const HANDLER_MS = [0, 300, 3_000, 0, 12_000];
 const PAIRS = 3;
@@ -157,11 +159,16 @@ export class Members {
       return missing && `${shown(missing)} ends with ${missing.end ?? 'nothing'}`;
     });
     // The saved lines of a sender who is off go on at its next start.
-    const canBeTold = ({ from, topic }: Direct): boolean => all.some((one) => one.name === from && one.topic === topic);
-    await this.#within(DIRECT_MS, 'silent-loss', () => {
-      const lost = this.#direct.lines.find((line) => isOpen(line) && canBeTold(line));
-      return lost && shown(lost);
-    });
+    const linked = all.filter(({ neighbours }) => neighbours.size > 0);
+    await this.#within(DIRECT_MS, 'silent-loss', () => this.#openLineOf(linked));
+    await this.#within(OUTAGE_MS + DIRECT_MS, 'silent-loss', () => this.#openLineOf(all));
+  }
+
+  #openLineOf(senders: readonly Running[]): string | undefined {
+    const isTheirs = ({ from, topic }: Direct): boolean =>
+      senders.some((one) => one.name === from && one.topic === topic);
+    const open = this.#direct.lines.find((line) => isOpen(line) && isTheirs(line));
+    return open && shown(open);
   }
 
   /** @returns whether the fault has ended in time */
