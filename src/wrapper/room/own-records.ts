@@ -11,7 +11,7 @@ const STATE_GAP_MS = 1_000;
 export const MIN_VALUE_GAP_MS = 50;
 /** Each member who changes its value adds this to the gap, so a room carries 100 values a second (our choice). */
 const VALUE_GAP_EACH_MS = 10;
-const MOVER_WINDOW_MS = 3_000;
+export const MOVER_WINDOW_MS = 3_000;
 /** An epoch rises by a random step below this, so that a restored disk does not repeat one that others have. */
 const EPOCH_STEP = 2 ** 16;
 

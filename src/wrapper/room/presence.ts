@@ -25,7 +25,7 @@ import {
   type MemberRecord,
 } from './member-record.ts';
 import type { Member, Presented } from './member-types.ts';
-import { OwnRecords } from './own-records.ts';
+import { MIN_VALUE_GAP_MS, MOVER_WINDOW_MS, OwnRecords } from './own-records.ts';
 import type { Directory, RoomPort } from './room-port.ts';
 import { Roster } from './roster.ts';
 
@@ -73,6 +73,7 @@ export class Presence implements Directory {
   /** The roster's reports during the current review. */
   #reports: Effect[] = [];
   #hasOverflowed = false;
+  #sentMs = -Infinity;
 
   constructor(codec: MarkCodec, port: RoomPort, bowl: Bowl) {
     const { our, agent, random, sign } = bowl;
@@ -180,7 +181,7 @@ export class Presence implements Directory {
     const dueMs = this.#roster.review(nowMs);
     if (this.#own.isBehind) effects.push(save(MEMBERS_PATH, this.#own.beginEpoch()));
     this.#port.reviewAt(Math.min(dueMs, this.#subscribers.size > 0 ? this.#signDue(nowMs) : Infinity));
-    for (const [peer, subscription] of this.#subscribers) effects.push(...this.#news(peer, subscription, bowl));
+    effects.push(...this.#allNews(nowMs, bowl));
     const others = this.#roster.listed(nowMs).filter(({ id }) => bowl.trust?.isBlocked(id) !== true);
     const members = this.#me === undefined ? others : [this.#me.member, ...others];
     if (members.length !== this.members.length || members.some((one, at) => one !== this.members[at]))
@@ -212,6 +213,18 @@ export class Presence implements Directory {
     );
     if (this.#me === undefined || this.#mode === 'paused') return stateMs;
     return Math.min(stateMs, this.#own.offerValue(this.#me.body, nowMs));
+  }
+
+  /** While several members move, a message for each record would swamp a slow page, so records leave in batches. */
+  #allNews(nowMs: number, bowl: Bowl): readonly Effect[] {
+    const freeMs = this.#sentMs + MIN_VALUE_GAP_MS;
+    if (nowMs < freeMs && this.#roster.countMovers(nowMs - MOVER_WINDOW_MS) > 1) {
+      this.#port.reviewAt(freeMs);
+      return [];
+    }
+    const news = [...this.#subscribers].flatMap(([peer, subscription]) => this.#news(peer, subscription, bowl));
+    if (news.length > 0) this.#sentMs = nowMs;
+    return news;
   }
 
   #news(peer: PeerId, subscription: Subscription, { limits }: Bowl): readonly Effect[] {

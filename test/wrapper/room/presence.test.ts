@@ -1,7 +1,8 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { firstValueFrom } from 'rxjs';
 import * as z from 'zod';
 import { withGossip } from '../../../src/gossip.ts';
+import { Presence } from '../../../src/wrapper/room/presence.ts';
 import { SetClock } from '../../support/clock.ts';
 import { befriend, newRemains } from '../../support/core-nodes.ts';
 import { AMONG_FRIENDS, farFrom, Venue } from './guests.ts';
@@ -158,4 +159,23 @@ describe('mistakes', () => {
     await expect(firstValueFrom(app.members$)).rejects.toMatchObject(error);
     expect(() => withGossip({}, { events: { line: z.string() }, presence: true as never })).toThrow(/`presence`/);
   });
+});
+
+test('while several members move, each link carries one message in 50 ms, and the last values arrive', async () => {
+  const venue = new Venue();
+  const guests = await venue.fill(5);
+  const move = async (steps: number): Promise<void> => {
+    for (let x = 0; x < steps; x += 1) {
+      await guests[x % 5]!.app.present({ name: 'mover', x });
+      await venue.pass(10, 10);
+    }
+  };
+  await move(10);
+  const heard = jest.spyOn(Presence.prototype, 'heard');
+  await move(100);
+  const links = guests.flatMap(({ app }) => app.status.online).length;
+  expect(heard.mock.calls.length).toBeLessThanOrEqual(links * 21);
+  heard.mockRestore();
+  await venue.pass(300, 50);
+  for (const { all } of guests) expect(all.map(({ value }) => value.x).sort()).toEqual([95, 96, 97, 98, 99]);
 });
