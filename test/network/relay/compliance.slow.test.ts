@@ -10,8 +10,9 @@ import { nodeLimits } from '../../../src/base/limits.ts';
 import { transportCompliance, type TransportUnderTest } from '../../../src/tools/testing/index.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import { rtcTransport } from '../../../src/transport/rtc/rtc-transport.ts';
-import type { Transport } from '../../../src/transport/transport.ts';
+import type { Connection, Transport } from '../../../src/transport/transport.ts';
 import { wsTransport } from '../../../src/transport/ws/ws.ts';
+import { turn } from '../../support/until.ts';
 
 /** The suite sends tens of megabytes at once, which is above the budget of a friend. */
 const limits = nodeLimits({ maxCarriedBytesPerSecond: 1e12, maxCarriedBurstBytes: 1e12 });
@@ -24,8 +25,15 @@ async function behindARelay(ofRelay: Transport, ours: Transport, address: string
     (visitor) => relay.visited(visitor),
   );
   let friends = 0;
+  const client = withRelayClient(ours);
+  // The suite listens again without renewing the reservation, so the relay takes the callee for absent until then.
+  const listen: Transport['listen'] = async (...all) => {
+    const listener = await client.listen(...all);
+    await listener.proven;
+    return listener;
+  };
   return {
-    transport: withRelayClient(ours),
+    transport: { ...client, listen },
     listenAddress: () => {
       const secret = primitives().randomBytes(16);
       friends += 1;
@@ -62,4 +70,25 @@ test('listening twice through one relay fails with an error that names the relay
   await expect(listen()).rejects.toThrow('already listens through that relay');
   await listening.close();
   await relayed.dispose?.();
+});
+
+test('a caller waits for the first standby connection of a callee that has come back', async () => {
+  const network = new MemoryNetwork();
+  const relay = new RelayServer('pals', systemClock, limits);
+  const refuse = (connection: Connection): void => connection.terminate();
+  const door = await network.transport('ann').listen('memory://ann', refuse, (visitor) => relay.visited(visitor));
+  const [secret, client] = [primitives().randomBytes(16), withRelayClient(network.transport('bob'))];
+  const reserve = () => relay.reserve('b'.repeat(64) as PeerId, reservationIdOf(secret), true);
+  const listen = () => client.listen(relayListenAddress(door.address, secret), () => undefined);
+  reserve();
+  const first = await listen();
+  const call = () => network.transport('cat').dial(first.address, new AbortController().signal);
+  await first.proven;
+  await first.close();
+  await expect(call()).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
+  reserve();
+  const [connection, second] = await Promise.all([call(), turn().then(listen)]);
+  connection.terminate();
+  relay.close();
+  await Promise.all([second.close(), door.close()]);
 });
