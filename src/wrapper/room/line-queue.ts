@@ -11,7 +11,7 @@ export const RETRY_MS = 1_000;
 export const STALLED_MS = 30_000;
 /** The same while it is not (our choice: a node that has just started lists everybody within two seconds). */
 export const ABSENT_MS = 10_000;
-/** The same after this node's own outage (our choice: the member may share it, and dials again within half a minute). */
+/** The same after this node's own outage (our choice: the member may share it, and dials again within 30 s). */
 const RETURN_MS = 45_000;
 /** The longest wait through an outage, and the age at which a start gives up a saved line: that of a room's history. */
 export const MAX_LINE_AGE_MS = 600_000;

@@ -42,7 +42,7 @@ test.each(Object.entries(UNREACHABLE))('a note that also names %s fails with the
     code: 'HEARSAY_BAD_DATA',
     field: 'audience',
     value: reason,
-    message: expect.stringMatching(`^Nobody gets this .* names ${other.id}, who .+ \\(${reason}\\)\\.$`),
+    message: expect.stringMatching(`^Nobody gets this .* names ${other.id}, who .+ \\(${reason}\\)\\.( To reach .+)?$`),
   });
   await table.pass(10_000);
   expect([cat.got, other.got]).toEqual([[], []]);
