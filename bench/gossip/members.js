@@ -1,7 +1,7 @@
 /**
  * The cost of `presence`, and how soon a room's lists are true:
  *
- *     npm run bench -- members [--members 50] [--idle 60] [--visits 5]
+ *     npm run bench -- members [--members 50] [--minutes 4] [--visits 5]
  *
  * All members run in this process, with `listen: false`, at a `hearsay relay` on loopback. Each visitor has a process
  * of its own, which is then killed. A signature check is any call of `crypto.verify`, also for a handshake.
@@ -10,6 +10,7 @@ import { fork } from 'node:child_process';
 import crypto from 'node:crypto';
 import { once } from 'node:events';
 import { syncBuiltinESMExports } from 'node:module';
+import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -22,7 +23,7 @@ import { temporaryFolder } from '../lib/temporary-folder.js';
 const { values: flags } = parseArgs({
   options: {
     members: { type: 'string', default: '50' },
-    idle: { type: 'string', default: '60' },
+    minutes: { type: 'string', default: '4' },
     visits: { type: 'string', default: '5' },
     visit: { type: 'string' },
     dir: { type: 'string' },
@@ -63,23 +64,26 @@ async function timeUntil(holds) {
 }
 
 async function measure() {
-  const relay = await startRelay(['--dir', temporaryFolder(), '--max-sockets-per-address', '10000']);
+  const folder = temporaryFolder();
+  const relay = await startRelay(['--dir', join(folder, 'relay'), '--max-sockets-per-address', '10000']);
   /** @type {Awaited<ReturnType<typeof enter>>[]} */
   const room = [];
   const allList = (/** @type {number} */ count) => () => room.every(({ listed }) => listed === count);
-  while (room.length < MEMBERS) room.push(await enter(relay.url, temporaryFolder()));
+  while (room.length < MEMBERS) room.push(await enter(relay.url, join(folder, `${room.length}`)));
   await timeUntil(allList(MEMBERS));
   await sleep(SETTLE_MS);
 
-  const [before, leftBefore] = [checks, room.reduce((sum, { left }) => sum + left, 0)];
-  await sleep(1_000 * Number(flags.idle));
-  console.log(
-    `signature checks a second at each idle member: ${((checks - before) / MEMBERS / Number(flags.idle)).toFixed(3)}`,
-  );
+  const leftBefore = room.reduce((sum, { left }) => sum + left, 0);
+  for (let minute = 1; minute <= Number(flags.minutes); minute += 1) {
+    const before = checks;
+    await sleep(60_000);
+    const rate = (checks - before) / MEMBERS / 60;
+    console.log(`signature checks a second at each member, in idle minute ${minute}: ${rate.toFixed(3)}`);
+  }
 
   const [joins, leavings, costs] = /** @type {[number[], number[], number[]]} */ ([[], [], []]);
   for (let visit = 0; visit < Number(flags.visits); visit += 1) {
-    const visitor = fork(import.meta.filename, ['--visit', relay.url, '--dir', temporaryFolder()]);
+    const visitor = fork(import.meta.filename, ['--visit', relay.url, '--dir', join(folder, `visit-${visit}`)]);
     await once(visitor, 'message');
     const checksBefore = checks;
     joins.push(await timeUntil(allList(MEMBERS + 1)));
