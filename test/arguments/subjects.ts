@@ -141,6 +141,7 @@ const main: Subject = async ({ node, bob, dir }) => {
     rest: effect(path),
     rtcTransport: [],
     save: effect(name, payload),
+    roomOf: [optional('text')],
     tabNode: [options({ dir: name })],
     verifyAgent: asks(false, peer, name, bytes, required(new Uint8Array(64))),
     wait: effect(path, required(1)),
@@ -328,6 +329,19 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
     await node.run('notes', hearsay.withGossip({ onPoke: () => undefined }, { marks: keyed })),
     { ...sharingApp, ...itemsApp, publish: [required('note'), note, optional()] },
   ],
+  'an app with events': async ({ node, bob }) => {
+    const events = { note: z.string(), price: { schema: z.string(), reply: z.number() } };
+    return [
+      await node.run('shop', hearsay.withGossip({}, { events, presence: z.string() })),
+      {
+        ...sharingApp,
+        ...itemsApp,
+        publish: [required('note'), note, optional()],
+        present: [note],
+        ask: [required(bob), required('price'), note, options({ signal: optional() })],
+      },
+    ];
+  },
   'a wrapped object': async ({ node }) => [
     await node.run('set', hearsay.withGossip(new Set<string>(), { methods: { add: String } })),
     sharingApp,
