@@ -17,6 +17,14 @@ export const REMOVED_OPTIONS = {
   },
   group: { keep: '`retention` replaces it', 'files.keep': '`files.quota` replaces it' },
   send: { keep: '`ephemeral: true` replaces `keep: false`' },
+  invite: { befriend: "a group's invite makes no friend. For a friendship, call `pals.meet` at both ends" },
+  share: { confirmJoin: 'a personal link always asks' },
+  remove: {
+    now: 'a removal waits for no absent member, and what members have accepted stays',
+    unfriend: 'a group makes no friends. To end a friendship, call `pals.part`',
+  },
+  setRole: { now: 'a demotion that could lose messages rejects, unless it has `force: true`' },
+  leave: { now: 'a `leave` that would delete the only copy of some data rejects, unless it has `force: true`' },
   command: { '--carry': '`--relay` replaces it', '--group-protocol': 'every new group has protocol v3' },
 } as const;
 
