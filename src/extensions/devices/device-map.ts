@@ -76,6 +76,16 @@ export class DeviceMap {
     return this.#map.has(key);
   }
 
+  /** Changes with each write of the key, also with one that a later write has undone. */
+  clockOf(key: string): number {
+    return this.#group.shell.core.map.replica.countOf(key);
+  }
+
+  /** `false` while {@link clockOf} counts writes that {@link get} does not show yet. */
+  get isCurrent(): boolean {
+    return this.#map === this.#group.shell.core.map.replica.values;
+  }
+
   /** The entries under a prefix, by the rest of their keys. */
   all<T>(prefix: string): ReadonlyMap<string, T> {
     const keys = [...this.#map.keys(), ...this.#pending.keys()].filter((key) => key.startsWith(prefix));

@@ -53,22 +53,29 @@ test.each([
   expect([labelsAt(laptop), labelsAt(phone)]).toEqual([left, left]);
 });
 
-test('a label that another device overwrites is reported, and one that it removes is not', async () => {
+test.each([
+  ['', false],
+  [', also after the friendship was renewed', true],
+])('two devices that label a friend apart keep both labels, and not a removed one%s', async (_, isRenewed) => {
   const { world, laptop, phone, bob } = await family();
-  const lost: string[] = [];
-  const follow = ({ node }: Device) =>
-    node.events$.subscribe((one) => one.type === 'label-lost' && lost.push(one.label));
+  if (isRenewed) {
+    await world.until(laptop.node.pals.part(bob.id));
+    await world.until(laptop.node.pals.meet(bob.id, ['family']));
+    await apart(world, laptop, phone);
+    await phone.stop();
+  }
   await world.until(laptop.node.pals.meet(bob.id, ['work']));
   await world.until(laptop.node.pals.part(bob.id, ['family']));
-  await world.settle();
-  await laptop.stop();
-  follow(await phone.start());
-  await world.until(phone.node.pals.meet(bob.id, ['choir']));
-  await world.settle();
-  follow(await laptop.start({}, false));
-  await world.settle();
-  expect([...phone.node.pals.lists(), ...lost].sort()).toEqual(['choir', 'work']);
-  expect(lost).toHaveLength(1);
+  await apart(world, laptop, phone, () => world.until(phone.node.pals.meet(bob.id, ['choir'])));
+  for (const { node } of [laptop, phone]) expect(node.pals.lists().toSorted()).toEqual(['choir', 'work']);
+});
+
+test('a device that has missed the end and the renewal of a friendship does not bring its labels back', async () => {
+  const { world, laptop, phone, bob } = await family();
+  await world.until(laptop.node.pals.part(bob.id));
+  await world.until(laptop.node.pals.meet(bob.id));
+  await apart(world, laptop, phone);
+  expect([labelsAt(laptop), labelsAt(phone)]).toEqual([[''], ['']]);
 });
 
 test('a friend stays one on the new device after losing the one that it inherited from', async () => {

@@ -95,6 +95,11 @@ export class SharedMap implements Replica {
     return [...this.#written.values()].flatMap((row) => row.get(key) ?? []).filter(({ value }) => value !== null);
   }
 
+  /** The logical clock of a key, which a deletion advances, too. */
+  countOf(key: string): number {
+    return this.#newest.get(key)?.count ?? 0;
+  }
+
   writersOf(key: string): readonly PeerId[] {
     return this.entriesOf(key).map(({ by }) => by);
   }
