@@ -52,6 +52,13 @@ describe('defineMarks', () => {
       expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: expect.stringMatching(/^marks\./) }),
     );
   });
+
+  test('the refusal of `signed: false` names that option', () => {
+    const offer = { schema: z.object({ id: z.string() }), key: 'id', ttlMs: 1_000, signed: false };
+    expect(() => defineMarks({ offer } as unknown as MarkSchemas)).toThrow(
+      /`marks.offer.signed` to be true, or left out/,
+    );
+  });
 });
 
 describe('marks.heard', () => {

@@ -38,6 +38,8 @@ export class ItemBridge implements ItemHooks {
   readonly #codec: ItemCodec;
   readonly #port: () => BridgePort | undefined;
   #isSilent = false;
+  /** The latest rumor that has left the quarantine. */
+  #released: RumorId | undefined;
 
   /** @param port `undefined` while the gossip core reads its held rumors */
   constructor(codec: ItemCodec, port: () => BridgePort | undefined) {
@@ -88,6 +90,8 @@ export class ItemBridge implements ItemHooks {
     const reach = Math.max(gossip.reachOf(id), gossip.isPassing(id) ? 0 : hops);
     const goesOn = !stays || told !== undefined || hopsFrom !== undefined;
     core.received(parsed.candidate, { from, reach: goesOn ? reach : 0, epoch, told, hopsFrom });
+    // An app without a keyed mark has forwarded it to nobody, and its subscribers were greeted without it.
+    if (id === this.#released && goesOn) core.offers.offerAnew(parsed.candidate.version.head.address);
   }
 
   check(fact: FactEffect, { agent }: Bowl): CheckedCommand | undefined {
@@ -147,6 +151,8 @@ export class ItemBridge implements ItemHooks {
         return core.reviewOwn();
       case 'Configured':
         return this.#onConfigured();
+      case 'QuarantineRead':
+        return void (this.#released = input.id);
       case 'RumorPoked':
         return this.#onPassed(input.body, input.from);
       case 'RumorHeard':

@@ -16,10 +16,13 @@ import {
 } from '../../marks/define-marks.ts';
 import type { ItemAudience, ItemKey } from '../../marks/item-types.ts';
 import { isItemKey, MAX_KEY_BYTES, MAX_TTL_MS, VERSION_SUFFIX } from '../../marks/keyed-marks.ts';
-import { viewBytes } from '../../marks/payload-cbor-codec.ts';
+import { dataIn, encodePayload, viewBytes } from '../../marks/payload-cbor-codec.ts';
 import { kindOf } from '../../marks/payload-cbor-encoder.ts';
+import { refusalOf } from '../../marks/refusal.ts';
 import { validate } from '../../marks/schema-validation.ts';
 import { encodeRumor, parseRumor, rumorId, type WireRumor } from '../../marks/rumor-format.ts';
+import { withUndeclaredFields } from '../../marks/with-undeclared-fields.ts';
+import { badAudience } from '../../wrapper/effects/chosen-audience.ts';
 import { SKEW_MS, type Encoded } from './core/item-context.ts';
 import type { Candidate } from './core/item-store.ts';
 import type { Draft } from './core/own-items.ts';
@@ -99,23 +102,45 @@ export class ItemCodec {
     throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule, value: mark });
   }
 
-  /** @throws HearsayError as `MarkCodec.encode` does, and `HEARSAY_BAD_DATA` for data without a key */
-  draft(mark: Mark, data: unknown, hops: number | undefined): Draft {
-    const { key: field, ttlMs = 0, signed, audience } = this.#rules.get(mark) ?? {};
+  /**
+   * @param storedUnder gives the rumor of the version that the draft replaces
+   * @throws HearsayError as `MarkCodec.encode` does, and `HEARSAY_BAD_DATA` for data without a key or an audience
+   */
+  draft(
+    mark: Mark,
+    data: unknown,
+    hops: number | undefined,
+    storedUnder: (key: ItemKey) => Uint8Array | undefined,
+  ): Draft {
+    const { key: field, ttlMs = 0, signed } = this.#rules.get(mark) ?? {};
     const overhead = prefixBytesOf(this.#wire, mark + VERSION_SUFFIX) + BYTES_HEAD + VERSION_BYTES;
-    const payload = this.#encodePlain(mark, this.#withKey(mark, data), this.#node.limits.maxPayloadBytes - overhead);
-    const output = this.decode(mark, payload)?.data;
+    const maxBytes = this.#node.limits.maxPayloadBytes - overhead;
+    const declared = this.#encodePlain(mark, this.#withKey(mark, data), maxBytes);
+    const output = this.decode(mark, declared)?.data;
     const key = this.keyIn(mark, output);
     if (key !== undefined) {
-      const chosen = this.#audienceOf(mark, output);
-      const dropped = audience && chosen.audience?.to === undefined && droppedReaders(mark, audience, output, data);
-      if (dropped) throw dropped;
+      const audience = this.#audienceOf(mark, output, data);
+      const payload = this.#withUndeclared(mark, declared, storedUnder(key), maxBytes);
       const audienceIn = (rumor: Uint8Array): ItemAudience | undefined => this.#storedAudience(mark, rumor);
-      return { mark, key, payload, ttlMs, isSigned: signed === true, hops, ...chosen, audienceIn };
+      return { mark, key, payload, ttlMs, isSigned: signed === true, hops, audience, audienceIn };
     }
     const rule = `to be a number, or a string of at most ${MAX_KEY_BYTES} bytes, since it is the \`key\` of \`${mark}\``;
     const value = kindOf(Reflect.get(Object(data), String(field)));
     throw new HearsayError('HEARSAY_BAD_DATA', { field: `data.${field}`, rule, value });
+  }
+
+  /** A later version of the app, on another device, may have given the item further fields. */
+  #withUndeclared(mark: Mark, payload: Uint8Array, rumor: Uint8Array | undefined, maxBytes: number): Uint8Array {
+    const stored = rumor && this.versionIn(rumor)?.payload;
+    const schema = this.#rules.get(mark)?.schema;
+    if (stored === undefined || schema === undefined) return payload;
+    const edit = dataIn(payload);
+    try {
+      const whole = withUndeclaredFields(schema, edit, dataIn(stored));
+      return whole === edit ? payload : encodePayload(whole, maxBytes);
+    } catch (error) {
+      throw refusalOf(mark, error, 'limits.maxPayloadBytes');
+    }
   }
 
   /** Adds a key that the schema generates, since each parse would make another. */
@@ -235,16 +260,22 @@ export class ItemCodec {
     return key === undefined ? { ...parsed, refusal: found.verdict === 'invalid' ? found.reason : 'no-key' } : parsed;
   }
 
-  #audienceOf(mark: Mark, data: unknown): Pick<Draft, 'audience' | 'hasUndefinedTo'> {
+  /** @param output what the schema has made of `given` */
+  #audienceOf(mark: Mark, output: unknown, given: unknown): ItemAudience | undefined {
     const choose = this.#rules.get(mark)?.audience;
-    return choose === undefined ? {} : chooseAudience(mark, choose, data);
+    if (choose === undefined) return undefined;
+    const { audience, hasUndefinedTo } = chooseAudience(mark, choose, output);
+    const dropped = audience.to === undefined ? droppedReaders(mark, choose, output, given) : undefined;
+    if (dropped !== undefined) throw dropped;
+    if (hasUndefinedTo) throw badAudience(mark, 'return a list in `to`, or `{}` for everybody', undefined);
+    return audience;
   }
 
   #storedAudience(mark: Mark, rumor: Uint8Array): ItemAudience | undefined {
     const version = this.versionIn(rumor);
     const found = version && this.decode(mark, version.payload);
     try {
-      return found && this.#audienceOf(mark, found.data).audience;
+      return found && this.#audienceOf(mark, found.data, found.data);
     } catch {
       // Data from before the function may lack the field that it reads.
       return undefined;

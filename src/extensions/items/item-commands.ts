@@ -11,6 +11,7 @@ import type { GossipRun } from '../../wrapper/gossip-run.ts';
 import { WARNING_SHARE } from './core/item-context.ts';
 import type { ItemCore } from './core/item-core.ts';
 import type { Draft, Flood, Published } from './core/own-items.ts';
+import { OwnVersions } from './core/own-versions.ts';
 import { ENTRY_BYTES } from './core/room.ts';
 import { TOMBSTONE_RUMOR } from './format/item-names.ts';
 import type { ItemCodec } from './item-codec.ts';
@@ -25,6 +26,7 @@ export class ItemCommands {
   readonly #core: ItemCore;
   readonly #codec: ItemCodec;
   readonly #gossip: GossipRun;
+  readonly #versions: OwnVersions;
   /** The warnings so far, by their reasons, each of which names a mark. */
   readonly #warned = new Set<string>();
 
@@ -32,13 +34,14 @@ export class ItemCommands {
     this.#core = core;
     this.#codec = codec;
     this.#gossip = gossip;
+    this.#versions = new OwnVersions(core.context);
   }
 
   /** @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_REFUSED` */
   publication({ mark, data, hops }: FactEffect): CheckedCommand {
     const { own, room, context } = this.#core;
     const { maxBytes } = context.setup;
-    const draft = own.withPeople(this.#codec.draft(mark, data, hops));
+    const draft = own.withPeople(this.#codec.draft(mark, data, hops, (key) => this.#versions.latest({ mark, key })));
     this.#checkAudience(draft);
     this.#checkBounds(draft);
     const limit = Math.min(draft.hops ?? Infinity, draft.audience?.hops ?? Infinity);
@@ -95,6 +98,12 @@ export class ItemCommands {
         `${of} to return no \`to\` under \`pass\`, since such an item cannot use a proxy`,
         'to',
       );
+    // The config's `hops` is left out, or a user's choice would make a tested program fail.
+    const hops = Math.min(draft.audience.hops ?? 1, draft.hops ?? Infinity, context.gossip.maxHops);
+    if (!draft.isSigned && hops >= ROUND_TRIP_HOPS) {
+      const message = `An unsigned \`${draft.mark}\` with \`to\` and ${ROUND_TRIP_HOPS} or more hops could return to another device of yours, which would forward it outside \`to\`. Give the mark \`signed: true\`, or return fewer \`hops\`.`;
+      throw new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', message, value: 'unsigned' });
+    }
     const stranger = own.strangerIn(draft);
     if (stranger !== undefined) throw badData('audience', `${of} to name only friends as a \`person\``, stranger);
   }
@@ -122,16 +131,8 @@ export class ItemCommands {
     context.emit({ type: 'report', report: { type: 'published', rumor, isComplete: true } });
   }
 
-  #warnOf({ address, isMovedByConfig, offered }: Published, { mark, hasUndefinedTo, audience, isSigned }: Draft): void {
+  #warnOf({ isMovedByConfig, offered }: Published, { mark }: Draft): void {
     const { context } = this.#core;
-    if (hasUndefinedTo === true) {
-      const reason = `\`to: undefined\` has sent \`${mark}\` to all whom \`tell\` admits. Leave \`to\` out for that, or return \`to: []\` for nobody.`;
-      this.#warn(mark, { name: 'audience-undefined', reason });
-    }
-    if (!isSigned && audience?.to !== undefined && (context.entries.get(address)?.reach ?? 0) >= ROUND_TRIP_HOPS) {
-      const reason = `An unsigned \`${mark}\` with \`to\` and ${ROUND_TRIP_HOPS} or more hops can return to another device of yours, which forwards it outside \`to\`. Give the mark \`signed: true\`.`;
-      this.#warn(mark, { name: 'audience-unsigned', reason });
-    }
     if (isMovedByConfig) {
       const cause = `A changed \`tell\` or \`hops\` has given an edit of \`${mark}\` other readers than its item had.`;
       this.#warn(mark, { name: 'audience-changed', reason: `${cause} Give the mark an \`audience\`.` });

@@ -18,8 +18,6 @@ export type ExtensionErrorCode = 'HEARSAY_BAD_BACKUP' | 'HEARSAY_GROUP_EXISTS' |
 /** The names on `app.events$` that only extensions emit. @beta */
 export type ExtensionEventName =
   | 'audience-changed'
-  | 'audience-undefined'
-  | 'audience-unsigned'
   | 'call-failed'
   | 'call-rejected'
   | 'complete'
@@ -94,8 +92,6 @@ export type ExtensionNodeEvent =
   | { readonly type: 'pal-obsolete'; readonly peer: PeerId; readonly by: readonly PeerId[] }
   /** The user has dropped a friend who never answered this device, so withdrawals may not pass between the two. */
   | { readonly type: 'pal-unaware'; readonly peer: PeerId }
-  /** Another of the user's devices has overwritten this friend's labels, without having removed this one. */
-  | { readonly type: 'label-lost'; readonly peer: PeerId; readonly label: string }
   /**
    * A peer of the option `keepers` does not store for this node (`forbidden`), has no room for it (`full`), or
    * serves no outboxes (`no-outboxes`).

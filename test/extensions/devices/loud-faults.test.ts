@@ -1,8 +1,8 @@
 /** The faults of several devices that stay (docs/known-issues.md) each tell somebody. */
 import { expect, test } from '@jest/globals';
 import '../../support/cheap-scrypt.ts';
-import { defineMarks, type NodeEvent } from '../../../src/index.ts';
-import { Addressed, Circles, eventsOf, FAMILY, offer } from '../items/circles.ts';
+import type { NodeEvent } from '../../../src/index.ts';
+import { Circles } from '../items/circles.ts';
 import type { Lender } from '../items/lenders.ts';
 
 function follow({ node }: Lender, wanted: NodeEvent['type']): readonly NodeEvent[] {
@@ -44,13 +44,4 @@ test('dropping a friend who has not answered the new device is reported', async 
   const unaware = follow(phone, 'pal-unaware');
   for (const { node } of [mum, bob]) await town.until(phone.node.pals.part(node.id));
   expect(unaware).toEqual([{ type: 'pal-unaware', peer: bob.node.id }]);
-});
-
-test.each([3, 4])('an unsigned item with `to` and %i hops warns only if it can go round', async (hops) => {
-  const marks = defineMarks({
-    offer: { schema: Addressed, key: 'id', ttlMs: 60_000, audience: (one) => one.for ?? {} },
-  });
-  const ann = await new Circles().lender('Ann', { marks, hops, maxHops: hops });
-  await offer(ann, 'a', { ...FAMILY, hops });
-  expect(eventsOf(ann, 'audience-unsigned')).toHaveLength(hops - 3);
 });

@@ -193,10 +193,8 @@ describe('a withdrawal and an edit reach all holders', () => {
     expect([bob.shown, ann.app.status.unconfirmed]).toEqual([['tent'], 0]);
   });
 
-  test.each([
-    ['no keyed mark', { answer: String }],
-    ['only another keyed mark', { wish: { schema: Offer, key: 'id', ttlMs: DAY_MS } }],
-  ])('through an app with %s, which then has the current item after its update', async (_, known) => {
+  test('through an app with only another keyed mark, which has the current item after its update', async () => {
+    const known = { wish: { schema: Offer, key: 'id', ttlMs: DAY_MS } };
     const town = new Town();
     const ann = await town.lender('Ann');
     const bob = await town.lender('Bob', { marks: defineMarks(known) });

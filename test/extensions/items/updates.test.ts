@@ -123,20 +123,23 @@ test('a new required field hides earlier items, unless it has a default', async 
 });
 
 test.each([
-  ['deletes it', Offer, {}],
-  ['keeps it under a loose schema', Offer.loose(), { size: 3 }],
-])('a new optional field passes an outdated friend, and an edit on an outdated device %s', async (_, schema, kept) => {
-  const first = release({ schema });
-  const { town, ann, cat } = await late(first, release({ schema: Offer.extend({ size: z.number().optional() }) }));
-  const phone = await town.secondDevice(ann, 'phone');
-  await town.update(phone, first);
-  await ann.app.publish('offer', { id: 'a', what: 'tent', size: 3 } as never);
-  await town.settle();
-  expect(cat.item('a').data).toMatchObject({ size: 3 });
-  await phone.app.publish('offer', { ...phone.item('a').data, what: 'edited' });
-  await town.settle();
-  expect(cat.item('a').data).toEqual({ id: 'a', what: 'edited', ...kept });
-});
+  ['a strict', Offer],
+  ['a loose', Offer.loose()],
+])(
+  'a new optional field passes an outdated friend, and outlasts an edit under %s earlier schema',
+  async (_, schema) => {
+    const first = release({ schema });
+    const { town, ann, cat } = await late(first, release({ schema: Offer.extend({ size: z.number().optional() }) }));
+    const phone = await town.secondDevice(ann, 'phone');
+    await town.update(phone, first);
+    await ann.app.publish('offer', { id: 'a', what: 'tent', size: 3 } as never);
+    await town.settle();
+    expect(cat.item('a').data).toMatchObject({ size: 3 });
+    await phone.app.publish('offer', { ...phone.item('a').data, what: 'edited' });
+    await town.settle();
+    expect(cat.item('a').data).toEqual({ id: 'a', what: 'edited', size: 3 });
+  },
+);
 
 test.each([
   ['removed', { story: schemas.offer }],
