@@ -20,8 +20,8 @@ const expectToHold = (history: History): Promise<Result> => runOrShrink(pool, hi
 const summary = new Summary();
 test.each(SEEDS)('history %i keeps every promise', async (seed) => summary.add(await expectToHold(draw(seed))));
 
-test('in the plain ones of those histories, only one known fault leaves a duty unmet while nobody is told', () => {
-  expect(summary.plainFaults).toEqual(['carried-unknown 1 (seed 3)', 'carried-unknown 1 (seed 39)']);
+test('in the plain ones of those histories, no known fault leaves a duty unmet while nobody is told', () => {
+  expect(summary.plainFaults).toEqual([]);
 });
 
 test.each(Object.entries(PAST_FAULTS))('%s', async (_, history) => {

@@ -342,18 +342,6 @@ const ROWS = {
     applies: (duty, { phones }) =>
       !isLine(duty) && phones.some((phone) => phone.reports.some(isAboutItems) && isLaterThanBackup(duty, phone)),
   },
-  'carried-unknown': {
-    class: 'fault',
-    manual: 'A withdrawal or a reply can stop at a friend whose app has no items yet.',
-    applies({ ledger, promise, message, since, reader }, { way }) {
-      const carrier = ledger.phones.find((one) => (since.holders.get(one) ?? Infinity) < one.lackedItemsUntil);
-      if (carrier === undefined || !way.includes(carrier.person) || isFlood({ promise, message })) return false;
-      const isCutOff = !openWays(ledger, since, reader, since.tick, Infinity).some(
-        (open) => open.join() === way.join(),
-      );
-      return isCutOff || carrier.isLost || reportsOn(since, carrier, ['quarantine-full']).length > 0;
-    },
-  },
   'added-lost-device': {
     class: 'fault',
     isTold: true,

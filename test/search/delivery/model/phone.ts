@@ -93,8 +93,6 @@ export class Phone {
   lostAt = Infinity;
   /** When its user removed it on another device. */
   removedAt: number | undefined;
-  /** Until when it ran a version of the app without items. */
-  lackedItemsUntil = 0;
   /** When it last started in another network. */
   movedAt = 0;
   /** When its node has started. */

@@ -203,7 +203,6 @@ export class Device extends Computer {
     if (this.isOpen) return;
     const { world, phone, process } = this;
     const { ledger } = world;
-    phone.lackedItemsUntil = this.hasItems ? Math.min(phone.lackedItemsUntil, ledger.tick()) : Infinity;
     phone.openings.push(ledger.tick());
     const listener: Listener = {
       hangs: this.hangs,
