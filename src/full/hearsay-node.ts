@@ -20,13 +20,13 @@ export interface HearsayNode extends GossipNode {
    */
   group<T = unknown>(name: string, options?: OpenOptions<T>): Promise<Group<T>>;
   /**
-   * Joins a group by a friend's link, from `group.invite()`. Resolves once the history has arrived, or after 5 s. The
-   * friend's node must be running, or, for a link with `anyMember`, the node of a member whom the link names. From then
-   * on, the same link opens the group, as its name does. You also become friends, so apps that share with friends also
-   * share with the inviter.
+   * Joins a group by a link from `group.invite()`. Resolves once the history has arrived, or after 5 s. The
+   * inviter's node must be running, or, for a link with `anyMember`, the node of a member whom the link names. From
+   * then on, the same link opens the group, as its name does. You make no friend.
    * @throws HearsayError `HEARSAY_GROUP_EXISTS` if the name is taken by a group of yours: the link is still good, so
-   *   choose another name with `as`. `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_USED`, `HEARSAY_INVITE_EXPIRED`,
-   *   `HEARSAY_UNREACHABLE`, `HEARSAY_OVERLOADED` if the group is full, and what `pals.redeem` throws
+   *   choose another name with `as`, or add `bring`. `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_USED`,
+   *   `HEARSAY_INVITE_EXPIRED`, `HEARSAY_UNREACHABLE`, `HEARSAY_OVERLOADED` if the group is full, and what
+   *   `pals.redeem` throws
    * @beta
    */
   accept<T = unknown>(link: string, options?: AcceptOptions<T>): Promise<Group<T>>;

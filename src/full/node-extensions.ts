@@ -30,7 +30,7 @@ import type { App } from '../node/api/app-types.ts';
 import type { GossipApp } from './app-types.ts';
 import type { FullOptions } from './check-node-options.ts';
 import { LayeredApp } from './layered-app.ts';
-import { joinThrough, linkAsGuest } from './link-as-guest.ts';
+import { followMembers, joinThrough, linkToInviter } from './group-contacts.ts';
 import { runKeepers } from './keeper-wiring.ts';
 import type { KeeperHosting, RunningKeeper } from './open-keeper-chunk.ts';
 import { openOutbox } from './outbox-wiring.ts';
@@ -82,6 +82,7 @@ export class NodeExtensions implements ExtensionsPart {
     const port = this.#portOf(pals, invites);
     this.manager = new GroupManager(port);
     await this.manager.start(dir === undefined ? undefined : await folderId(dir));
+    followMembers(networkLayer, this.manager, invites);
     const { background } = this.manager.running;
     networkLayer.overlays.onDeclined = (isTopic) => background.asked((name) => isTopic(topicOf(options.network, name)));
     this.me = new MeHandle(port, {
@@ -148,7 +149,7 @@ export class NodeExtensions implements ExtensionsPart {
       sign: identity.sign.bind(identity),
       open: async (name, load) => {
         const { app, started } = await core.open(name, () => host.openBroadcast(name, load));
-        linkAsGuest(networkLayer, events.stream, options.network, this.manager!.registry.groups, app);
+        linkToInviter(networkLayer, events.stream, options.network, this.manager!.registry.groups, app);
         return started;
       },
       erase: (name) => eraseAgent(store, name),

@@ -14,8 +14,10 @@ export interface SavedInvite {
   readonly group?: string | null | undefined;
   /** True if the invite adds another of the user's own devices. */
   readonly isOwn?: boolean | undefined;
-  /** True if the invite admits to a group without creating a friendship. */
+  /** True if the link tells its user that it offers no friendship. Those of 0.12 lack it by default. */
   readonly isGuest?: boolean | undefined;
+  /** True if a group's invite also adds its users as pals, which only the user of the command can ask for. */
+  readonly makesFriends?: boolean | undefined;
   /** The token's hash, if any member can admit the redeemer. This entry then only mirrors the group's state. */
   readonly link?: string | undefined;
   readonly expiresMs: number;

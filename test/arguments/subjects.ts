@@ -281,7 +281,10 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
   node: async ({ node, group }) => [
     node,
     {
-      accept: [required(await group.invite()), openOptions({ as: optional(), wait: optional(), ...groupOptions })],
+      accept: [
+        required(await group.invite()),
+        openOptions({ as: optional(), bring: flag, wait: optional(), ...groupOptions }),
+      ],
       close: [],
       group: [name, openOptions({ create: truthy, ...groupOptions })],
       join: [options({ name, bootstrap: optional(), hops: optional(), maxMessageBytes: optional(), repeat: flag })],
@@ -389,7 +392,7 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
       close: [],
       edit: [required(group.history[0]!.id), payload],
       file: [required(undefined)],
-      invite: [openOptions({ people: optional(), device: truthy, befriend: flag })],
+      invite: [openOptions({ people: optional(), device: truthy })],
       follow: [required(bob)],
       handOver: [required(bob), openOptions({ now: flag })],
       leave: [openOptions({ everywhere: flag, now: flag, successor: optional('null') })],
@@ -397,7 +400,7 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
       moveTo: [required(undefined)],
       mute: [required(bob), truthy, openOptions({ everywhere: flag })],
       placesLeft: [name],
-      remove: [required(bob), openOptions({ now: flag, unfriend: flag })],
+      remove: [required(bob), openOptions({ now: flag })],
       upgrade: [],
       send: [payload, openOptions({ ephemeral: flag })],
       setInviters: [required('admins'), openOptions({ now: flag })],

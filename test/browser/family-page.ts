@@ -14,7 +14,7 @@ const script = (relay: string): string => `
   import { zustandState } from 'hearsay/stores';
   import { persist } from 'zustand/middleware';
   import { createStore } from 'zustand/vanilla';
-  const options = { name: 'todos', relay: '${relay}', node: { direct: false }, confirmJoin: true };
+  const options = { name: 'todos', relay: '${relay}', node: { direct: false } };
   const row = ({ id }) => Object.assign(document.createElement('li'), { textContent: id });
   const draw = () => document.querySelector('ul').replaceChildren(...list.get().map(row));
   if (location.search === '?keys') {

@@ -150,7 +150,10 @@ export async function friend({ form, group }: Setup) {
     welcome: (page: Tab, isPatient = false) =>
       page.run(
         (url, wait, as) =>
-          tab.use(async (own) => void (await (as ? own.accept(url, { as, wait }) : own.pals.redeem(url, { wait })))),
+          tab.use(
+            async (own) =>
+              void (await (as ? own.accept(url, { as, bring: true, wait }) : own.pals.redeem(url, { wait }))),
+          ),
         link,
         isPatient,
         group,

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
 import { newDir } from '../tools/cli/processes.ts';
 import { findChromium, type Tab } from './chromium.ts';
-import { find, openSite, press, ROOT, type Site } from './shared-page.ts';
+import { agreed, find, openSite, press, ROOT, type Site } from './shared-page.ts';
 
 declare const page: SharedPage;
 declare const atLoad: string;
@@ -124,7 +124,7 @@ async function withTea(profile?: string): Promise<Tab> {
   test('the bar takes back an old phone’s wipe, and hands an overridden value back after the update', async () => {
     const ann = await withTea('Ann');
     await edit(ann, '[1, 2, 3, 4].map((euros) => costs.push({ euros }))');
-    const cat = await site.browser.open(await ann.run(() => page.invite('Cat')), 'Cat');
+    const cat = await agreed(await site.browser.open(await ann.run(() => page.invite('Cat')), 'Cat'));
     await shows(cat, '12,1,2,3,4');
     await go(ann, release(1));
     await edit(ann, 'costs[0].cents = 7');

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
 import { newDir } from '../tools/cli/processes.ts';
 import { findChromium, type Tab } from './chromium.ts';
-import { enter, expectUsable, find, invite, openSite, press, ROOT, type Site } from './shared-page.ts';
+import { agreed, enter, expectUsable, find, invite, openSite, press, ROOT, type Site } from './shared-page.ts';
 
 declare const document: {
   readonly referrer: string;
@@ -70,6 +70,7 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     const link = await invite(ann, '<i>Bob</i>', 'Ann');
     await ann.press('Escape');
     await bob.load(`location.href = ${JSON.stringify(link)}`);
+    await agreed(bob);
     await find(bob, 'dialog h2', 'Join, and share');
     expect(await bob.run(() => location.hash)).toBe('');
     await press(bob, 'Join, and add my things');
@@ -95,7 +96,7 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     const ann = await site.browser.open(url, 'Ann');
     await add(ann, 'milk');
     const link = await ann.run(() => page.invite('Bob'));
-    const bob = await site.browser.open(link, 'Bob');
+    const bob = await agreed(await site.browser.open(link, 'Bob'));
     await item(bob, 'milk');
     // The getter of the prototype has the address of the load, whatever the entry itself says.
     const places = await bob.run(() => {
@@ -112,7 +113,7 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     const ann = await site.browser.open(serve('old-copy'), 'Ann');
     await add(ann, 'paint');
     const copy = await ann.run(() => localStorage.getItem('shopping'));
-    const bob = await site.browser.open(await ann.run(() => page.invite('Bob')), 'Bob');
+    const bob = await agreed(await site.browser.open(await ann.run(() => page.invite('Bob')), 'Bob'));
     await settled(bob, 'Online');
     await add(bob, '<b>tap</b>');
     await item(ann, '<b>tap</b>');
@@ -167,7 +168,7 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     );
     const ann = await site.browser.open(url, 'Ann');
     await add(ann, 'milk');
-    const bob = await site.browser.open(await ann.run(() => page.invite('Bob')), 'Bob');
+    const bob = await agreed(await site.browser.open(await ann.run(() => page.invite('Bob')), 'Bob'));
     await item(bob, 'milk');
     await settled(bob, 'Online');
     expect(await items(bob)).toEqual(['milk', 'starter']);
@@ -187,6 +188,7 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     const [ann, bob] = [await site.browser.open(url, 'Ann'), await site.browser.open(url, 'Bob')];
     await Promise.all([add(ann, 'milk'), add(bob, 'secret')]);
     await bob.load(`location.href = ${JSON.stringify(await ann.run(() => page.invite('Bob')))}`);
+    await agreed(bob);
     await press(bob, 'Join, and keep mine private');
     await item(bob, 'milk');
     await settled(bob, 'Online');

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import {
+  agreed,
   bundlePage,
   enter,
   expectUsable,
@@ -102,7 +103,7 @@ const has = (tab: Tab, id: string): Promise<void> =>
     const link = await invite(first, 'Bob');
     await first.press('Escape');
     await first.close();
-    const bob = await site.browser.open(link, 'Bob');
+    const bob = await agreed(await site.browser.open(link, 'Bob'));
     await Promise.all([settled(second, 'Online: Bob'), settled(bob, 'Online: Ann'), has(bob, 'again')]);
     expect(await ids(bob)).toEqual(['after', 'again', 'before', 'starter']);
 
@@ -116,12 +117,12 @@ const has = (tab: Tab, id: string): Promise<void> =>
     await press(second, 'My link');
     const mine = (await find(second, 'input[readonly], .problem')).text;
     await second.close();
-    const phone = await site.browser.open(mine, 'Ann');
+    const phone = await agreed(await site.browser.open(mine, 'Ann'));
     await settled(phone, 'Online: Bob');
     await press(phone, 'Online');
     for (const label of ['Ann (you)', 'Replace my link', 'Replace my link']) await press(phone, label);
     await find(phone, '.outcome', 'Your earlier links no longer work');
-    await find(await site.browser.open(mine, 'Eve'), '[role=alert]', 'This link no longer works');
+    await find(await agreed(await site.browser.open(mine, 'Eve')), '[role=alert]', 'This link no longer works');
     // The browser logs each dial of a tab that has closed.
     expect([...bob.complaints, ...phone.complaints].filter((text) => !text.startsWith('WebSocket'))).toEqual([]);
     await Promise.all([bob.close(), phone.close()]);
@@ -234,6 +235,7 @@ const has = (tab: Tab, id: string): Promise<void> =>
     );
     await add(ann, 'secret');
     await follow(ann, await eve.run(() => page.invite('Ann')));
+    await agreed(ann);
     await find(ann, 'div:has(.bar[hidden]) button', 'Später', 'click');
     await ann.run(() => (document.body.innerHTML = '<hearsay-bar></hearsay-bar>'));
     await find(ann, '.pill button', '<b>Los</b>');
@@ -253,7 +255,7 @@ const has = (tab: Tab, id: string): Promise<void> =>
     await enter(ann, 'dialog form input', 'Bob');
     await find(ann, '.outcome', 'Bob has a link, and has not opened it yet');
     await ann.press('Escape');
-    const bob = await site.browser.open(link, 'Evicted');
+    const bob = await agreed(await site.browser.open(link, 'Evicted'));
     await settled(bob, 'Online: Ann');
     await press(bob, 'Online');
     await press(bob, 'Ann', '.list');
@@ -343,7 +345,8 @@ const has = (tab: Tab, id: string): Promise<void> =>
       Object.keys(modules).map(async (name) => {
         const link = await ann.run((recipe) => pages[recipe]!.invite(), name);
         await bob.run(
-          (recipe, text) => pages[recipe]!.tab.use(async (node) => void (await node.accept(text, { as: recipe }))),
+          (recipe, text) =>
+            pages[recipe]!.tab.use(async (node) => void (await node.accept(text, { as: recipe, bring: true }))),
           name,
           link,
         );

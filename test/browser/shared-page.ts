@@ -184,6 +184,13 @@ export async function press(tab: Pick<Tab, 'run'>, label: string, within = ''): 
   await find(tab, `${within} button`, label, 'click');
 }
 
+/** Answers the question of a personal link with yes. */
+export async function agreed(tab: Tab): Promise<Tab> {
+  await find(tab, 'dialog h2', 'Join as ');
+  await press(tab, 'Join', '.prompt');
+  return tab;
+}
+
 /** Types into a field, and presses Enter. */
 export async function enter(tab: Tab, selector: string, text: string): Promise<void> {
   await find(tab, selector, '', 'focus');

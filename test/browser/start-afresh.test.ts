@@ -4,7 +4,7 @@ import type { Attachment } from '../../src/index.ts';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
 import { firstOrFurther } from '../support/nightly.ts';
 import { findChromium, type Tab } from './chromium.ts';
-import { bundlePage, expectUsable, find, openSite, press, ROOT, type Site } from './shared-page.ts';
+import { agreed, bundlePage, expectUsable, find, openSite, press, ROOT, type Site } from './shared-page.ts';
 
 interface Data {
   readonly note: string;
@@ -161,7 +161,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
       await addPhoto(ann, 'anns', 1_000);
       const links = await ann.run(async () => [await page.invite('Bob'), await page.invite('Cat')]);
       await leave(ann);
-      const bob = await site.browser.open(urlOf(options, links[0]), 'Bob');
+      const bob = await agreed(await site.browser.open(urlOf(options, links[0]), 'Bob'));
       await synced(bob);
       await addPhoto(bob, 'bobs', 2_000);
       await synced(bob);
@@ -219,6 +219,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
       const old = await data(bob);
       expect(await groups(bob)).toEqual(['board']);
       await bob.load(`location.hash = ${JSON.stringify(new URL(forBob).hash)}`);
+      await agreed(bob);
       await find(bob, '.prompt p', 'Your group has moved');
       await expectUsable(bob, `${wall}-switch`, NARROW);
       await press(bob, 'Switch', '.prompt');
@@ -236,7 +237,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
       expect(await data(bob)).toEqual(old);
       await leave(bob);
 
-      const cat = await site.browser.open(urlOf(options, forCat), 'Cat');
+      const cat = await agreed(await site.browser.open(urlOf(options, forCat), 'Cat'));
       await synced(cat);
       expect(await photoSizes(cat)).toEqual([1_000, 2_000, 3_000]);
       await Promise.all([ann, bob, cat].map((tab) => tab.close()));
@@ -245,7 +246,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
 
   test('files warn every member before and at their quota', async () => {
     const ann = await site.browser.open(urlOf({ user: 'Ann' }), 'Ann');
-    const bob = await site.browser.open(urlOf({}, await ann.run(() => page.invite('Bob'))), 'Bob');
+    const bob = await agreed(await site.browser.open(urlOf({}, await ann.run(() => page.invite('Bob'))), 'Bob'));
     await addPhoto(ann, 'first', 430_000);
     for (const tab of [ann, bob]) await note(tab, 'The shared storage for photos and files is nearly full');
     await expectUsable(bob, 'files-nearly-full', NARROW);
@@ -258,7 +259,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
 
   test('the bar says that changes are missing', async () => {
     const ann = await site.browser.open(urlOf({ user: 'Ann' }), 'Ann');
-    const bob = await site.browser.open(urlOf(SMALL_LOG, await ann.run(() => page.invite('Bob'))), 'Bob');
+    const bob = await agreed(await site.browser.open(urlOf(SMALL_LOG, await ann.run(() => page.invite('Bob'))), 'Bob'));
     await synced(bob);
     await leave(bob);
     await ann.run(() => (write({ note: 'x'.repeat(500_000) }), page.app.saved()));
@@ -330,7 +331,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
   test('a removed person is offered no link, hears of no move, and cannot start one', async () => {
     const ann = await site.browser.open(urlOf({ user: 'Ann' }), 'Ann');
     const link = await ann.run(() => page.invite('Bob').then(() => page.invite('Eve')));
-    const eve = await site.browser.open(urlOf({}, link), 'Eve');
+    const eve = await agreed(await site.browser.open(urlOf({}, link), 'Eve'));
     await find(ann, '.summary', 'Online: Eve');
     await ann.run(() => page.inGroup((group) => group.remove(group.people.find(({ name }) => name === 'Eve')!.id)));
     expect(await ann.run(() => page.startAfresh())).toEqual(['Bob']);
@@ -344,13 +345,14 @@ async function newLink(tab: Tab, label: string): Promise<string> {
 
   test('an older app switches only after its update, and the bar then has the text of its late change', async () => {
     const ann = await site.browser.open(urlOf({ user: 'Ann', hasStep: true }), 'Ann');
-    const bob = await site.browser.open(urlOf({}, await ann.run(() => page.invite('Bob'))), 'Bob');
+    const bob = await agreed(await site.browser.open(urlOf({}, await ann.run(() => page.invite('Bob'))), 'Bob'));
     await bob.run(() => page.app.ready.then(() => write({ ticks: 1 })));
     await ann.run(() => until(() => read().ticks === 100));
     await ann.run(() => page.startAfresh());
     await note(bob, 'This group has moved');
     await bob.run(() => (write({ note: 'Buy nails' }), page.app.saved()));
     await bob.load(`location.hash = ${JSON.stringify(new URL(await ann.run(() => page.invite('Bob'))).hash)}`);
+    await agreed(bob);
     await find(bob, '.prompt p', 'Ann has started afresh, and is the owner');
     await press(bob, 'Switch', '.prompt');
     await note(bob, 'The new group needs a newer version');
@@ -366,7 +368,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
 
   test('a member starts again in place of a lost founder, and reads that this makes them the owner', async () => {
     const ann = await site.browser.open(urlOf({ user: 'Ann' }), 'Ann');
-    const bob = await site.browser.open(urlOf({}, await ann.run(() => page.invite('Bob'))), 'Bob');
+    const bob = await agreed(await site.browser.open(urlOf({}, await ann.run(() => page.invite('Bob'))), 'Bob'));
     await synced(bob);
     await ann.run(() => page.startAfresh());
     await note(bob, 'This group has moved. Ask Ann');
@@ -384,10 +386,11 @@ async function newLink(tab: Tab, label: string): Promise<string> {
   test('a replaced link ends the link to the old group, too', async () => {
     const ann = await site.browser.open(urlOf({ user: 'Ann' }), 'Ann');
     const first = await ann.run(() => page.invite('Bob'));
-    const bob = await site.browser.open(urlOf({}, first), 'Bob');
+    const bob = await agreed(await site.browser.open(urlOf({}, first), 'Bob'));
     await synced(bob);
     const second = await ann.run(() => page.startAfresh().then(() => page.invite('Bob')));
     await bob.load(`location.hash = ${JSON.stringify(new URL(second).hash)}`);
+    await agreed(bob);
     await press(bob, 'Switch', '.prompt');
     await settled(bob);
     await press(bob, '', '.pill');
@@ -396,7 +399,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
     await expectUsable(bob, 'replace-link', NARROW);
     await press(bob, 'Replace my link', '.choices');
     await find(bob, '.outcome', 'Your earlier links no longer work');
-    const finder = await site.browser.open(urlOf({}, first), 'Eve');
+    const finder = await agreed(await site.browser.open(urlOf({}, first), 'Eve'));
     await find(finder, '.problem', 'This link no longer works');
     await Promise.all([ann, bob, finder].map((tab) => tab.close()));
   });

@@ -34,7 +34,7 @@ test.each<[field: string, change: object]>([
   ['user', { user: 7 }],
   ['removals', { removals: false }],
   ['invites', { invites: 'twice' }],
-  ['confirmJoin', { confirmJoin: 1 }],
+  ['confirmJoin', { confirmJoin: true }],
   ['bar', { bar: 'no' }],
   ['texts', { texts: 'de' }],
 ])('`share` refuses a bad `%s`: %j', (field, change) => {

@@ -226,13 +226,13 @@ describe('pokes of peers', () => {
 });
 
 test.each([
-  ['a guest’s invite', true, CAT, false],
-  ['a friend’s invite, if already a friend', false, BOB, false],
-  ['a friend’s invite, if not yet a friend', false, CAT, true],
-])('a member of the group who redeems %s uses it up only for a gain', async (_, isGuest, peer, isUsed) => {
+  ['a plain invite', false, CAT, false],
+  ['an offer of friendship, if already a friend', true, BOB, false],
+  ['an offer of friendship, if not yet a friend', true, CAT, true],
+])('a member of the group who redeems %s uses it up only for a gain', async (_, makesFriends, peer, isUsed) => {
   const token = new Uint8Array(16).fill(7);
   const key = `/invite/${tokenHash(token)}`;
-  const invite = { group: 'club', isGuest, expiresMs: NOW + 1, people: 1, by: [] };
+  const invite = { group: 'club', makesFriends, isGuest: !makesFriends, expiresMs: NOW + 1, people: 1, by: [] };
   const verdict = async () => ({ refused: undefined, isMember: true });
   const agent = new PalsAgent({ incarnation: incarnationOf(1), random: steady, limits: nodeLimits(), verdict });
   const context = bowl(peer, new Map([...saved, [key, invite]]));

@@ -14,6 +14,5 @@ export const { app } = share({
   state: zustandState(['cards']),
   schemas: { 'cards.*': card },
   text: ['cards.*.title', 'cards.*.note'],
-  confirmJoin: true,
   update,
 });

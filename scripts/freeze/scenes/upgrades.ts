@@ -172,7 +172,7 @@ export const unfinishedCopies: Scene = {
     }
     const merge = async (name: string): Promise<Group> => {
       await ann.group(name);
-      return ann.accept(await (await cat.group(name)).invite(), { as: name });
+      return ann.accept(await (await cat.group(name)).invite(), { as: name, bring: true });
     };
     await stopAt('commandEarlier', () => merge('merged'));
     await calls[0];

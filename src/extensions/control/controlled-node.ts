@@ -37,7 +37,7 @@ export interface PalOutlook extends PalLinkStatus {
 }
 
 /** The members of a node that need groups and devices. */
-export interface WholeNode extends Pick<GossipNode, 'name'> {
+export interface WholeNode extends Pick<GossipNode, 'name' | 'pals'> {
   readonly me: Me;
   readonly groups: readonly string[];
   group<T = unknown>(name: string, options?: OpenOptions<T>): Promise<Group<T>>;

@@ -63,7 +63,7 @@ export type ControlRequest =
    * is joined. Returns the group's `name`, the user's display name (`me`), and in `entered` whether the group existed
    * (`again`), was created (`new`) or was joined (`invited`).
    */
-  | { readonly do: 'enter'; readonly place: string; readonly as: string | null }
+  | { readonly do: 'enter'; readonly place: string; readonly as: string | null; readonly bring?: true | undefined }
   /** Streams a group's latest 20 messages and the list of its members, then each update, as `ChatUpdate`s. */
   | { readonly do: 'listen'; readonly group: string }
   /** Returns an invite to the group. */
@@ -71,8 +71,8 @@ export type ControlRequest =
       readonly do: 'let-in';
       readonly group: string;
       readonly people?: number | undefined;
-      readonly befriend?: false | undefined;
-      readonly anyMember?: true | undefined;
+      readonly befriend?: boolean | undefined;
+      readonly anyMember?: boolean | undefined;
     }
   /** Sends a message, and returns once it is on disk. */
   | { readonly do: 'say'; readonly group: string; readonly text: string }
@@ -124,14 +124,14 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
   z.strictObject({ do: z.literal('blocked') }),
   z.strictObject({ do: z.literal('explain'), topic: text.nullable(), id: text.nullable() }),
   z.strictObject({ do: z.literal('pals'), list: text.nullable() }),
-  z.strictObject({ do: z.literal('enter'), place: z.string(), as: text.nullable() }),
+  z.strictObject({ do: z.literal('enter'), place: z.string(), as: text.nullable(), bring: z.literal(true).optional() }),
   z.strictObject({ do: z.literal('listen'), group: text }),
   z.strictObject({
     do: z.literal('let-in'),
     group: text,
     people,
-    befriend: z.literal(false).optional(),
-    anyMember: z.literal(true).optional(),
+    befriend: z.boolean().optional(),
+    anyMember: z.boolean().optional(),
   }),
   z.strictObject({ do: z.literal('say'), group: text, text: z.string() }),
   z.strictObject({

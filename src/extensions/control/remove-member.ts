@@ -6,15 +6,22 @@ import { HearsayError } from '../../base/errors.ts';
 import type { Group } from '../groups/group-types.ts';
 import type { Me, RemovalReport } from '../devices/me-types.ts';
 import type { PeerId } from '../../base/ids.ts';
+import type { PalsHandle } from '../../pals/pals-handle.ts';
 
-/** @returns the names of the offline members if they prevented the removal; empty on success */
-export function removeMember(
-  group: Pick<Group, 'remove'>,
+/**
+ * @param pals given if the friendship is to end, too
+ * @returns the names of the offline members if they prevented the removal; empty on success
+ */
+export async function removeMember(
+  group: Pick<Group, 'remove' | 'people'>,
   person: PeerId,
   now: boolean,
-  unfriend = false,
+  pals?: PalsHandle,
 ): Promise<readonly string[]> {
-  return orAway(group.remove(person, { now, ...(unfriend && { unfriend }) }));
+  const devices = group.people.find(({ id, me }) => id === person && !me)?.devices ?? [];
+  const away = await orAway(group.remove(person, { now }));
+  if (away.length === 0) for (const device of devices) if (pals?.targets().includes(device)) await pals.part(device);
+  return away;
 }
 
 /** @returns the names of the offline members if they made the call fail; empty on success */

@@ -1,6 +1,7 @@
 /**
- * Admits a friend's restored device to the groups that the friend joined after the backup (docs/protocol/devices.md,
- * "Groups for a restored device"). Only a person's own devices can claim one, so it joins as a new person.
+ * Admits a friend's or a member's restored device to the groups that its user joined after the backup
+ * (docs/protocol/devices.md, "Groups for a restored device"). Only a person's own devices can claim one, so it joins as
+ * a new person.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';

@@ -36,10 +36,14 @@ export interface KnownDevices extends SignedDeviceList {
   readonly restored?: readonly PeerId[];
   /** The removed devices that may still be in this node's groups, since no list with `covered` has named them yet. */
   readonly pending?: readonly PeerId[];
+  /** True if the person was no friend when the list came, so that none of these devices has been added. */
+  readonly isUnmet?: boolean;
 }
 
 /** The consequences of a friend's list for this node. */
 export interface DeviceListPort {
+  /** Whether an open group has that device and this one. */
+  isMember(device: PeerId): boolean;
   /** Called before pals change, since all devices of a friend count as one person. */
   learn(known: KnownDevices): void;
   /** Admits a restored device to the groups that its backup lacks. */
@@ -90,9 +94,9 @@ export function isFull(group: GroupCredentials, statements: readonly Uint8Array[
 /**
  * Handles a peer's signed device list. A friend's devices become pals, until the friend removes them. Only changes
  * since the last list apply, so the user can drop one of them. The devices of a blocked person are followed, too,
- * friend or not.
- * @returns the key and the value to save, or `undefined` if the list is invalid, or the peer is neither a friend nor
- *   blocked
+ * friend or not. The list of a member who is no friend acts on groups, and never on pals.
+ * @returns the key and the value to save, or `undefined` if the list is invalid, or the peer is no friend, no member
+ *   and not blocked
  * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
  */
 export async function receiveDeviceList(
@@ -110,41 +114,71 @@ export async function receiveDeviceList(
   const blocked = new Set(pals.blocked());
   const isBlocked = [peer, ...(before?.inside ?? shown.statements.map(authorOf))].some((one) => blocked.has(one));
   // A stranger must not make this node verify signatures.
-  if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
+  const isKnown = (device: PeerId): boolean => targets.has(device) || port.isMember(device);
+  if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some(isKnown)) return undefined;
   // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
   const evaluated = devicesIn(peer, shown, before);
   if (evaluated === undefined) return undefined;
-  const { known, grants, unseated } = evaluated;
+  const { known } = evaluated;
   const { inside, removed } = known;
-  const friend = [...inside, ...removed].find((device) => targets.has(device));
-  if (friend === undefined && !isBlocked) return undefined;
   const lost = removed.filter((device) => before?.removed.includes(device) !== true);
+  const isUnmet = before?.isUnmet === true;
+  // A device that the user added although its removal was known here stands for nobody else.
+  const friend = [...inside, ...(isUnmet ? lost : removed)].find((device) => targets.has(device));
+  const learn = async (): Promise<void> => {
+    port.learn(known);
+    await extendBlock(pals, peer, lost, inside);
+  };
+  if (friend === undefined && ![...inside, ...removed].some((device) => port.isMember(device)))
+    return isBlocked ? learn().then(() => [key, known]) : undefined;
   const returning = targets.has(peer) ? droppedBeforeRenewal(pals, inside) : [];
-  const added = inside.filter((device) => before?.inside.includes(device) !== true || returning.includes(device));
+  const met = isUnmet ? [] : (before?.inside ?? []);
+  const added = inside.filter((device) => !met.includes(device) || returning.includes(device));
   const due = removed.filter((device) => lost.includes(device) || before?.pending?.includes(device) === true);
-  const { covered, known: has } = shown;
+  const isWelcome = (isKnown(peer) || added.includes(peer)) && ![...inside, ...due].some((one) => blocked.has(one));
+  const pending = await changeGroups(port, { ...evaluated, peer, shown, lost, due, isWelcome }, async () => {
+    await learn();
+    if (friend !== undefined) await changeDevices(pals, friend, lost, added);
+  });
+  return [key, { ...known, ...(friend === undefined && { isUnmet: true }), pending }];
+}
+
+interface ListNews extends NonNullable<ReturnType<typeof devicesIn>> {
+  readonly peer: PeerId;
+  readonly shown: z.infer<typeof shape>;
+  /** The devices that this list is the first to remove. `due` adds those that were pending. */
+  readonly lost: readonly PeerId[];
+  readonly due: readonly PeerId[];
+  readonly isWelcome: boolean;
+}
+
+/**
+ * Admits a restored device to this node's groups, and removes lost ones.
+ * @param changePals runs once the removal is done or waits for keepers: the lost device must not stay a pal meanwhile
+ * @returns the removals that stay pending
+ */
+async function changeGroups(
+  port: DeviceListPort,
+  { peer, shown: { covered, known: has }, known: { inside }, grants, unseated, lost, due, isWelcome }: ListNews,
+  changePals: () => Promise<void>,
+): Promise<readonly PeerId[]> {
   // The friend may know nothing of a device whose grant stopped counting, such as one from a revoked backup.
   const loss = { lost: covered === undefined ? lost.filter((one) => unseated.includes(one)) : due, inside, covered };
-  const isWelcome = (targets.has(peer) || added.includes(peer)) && ![...inside, ...due].some((one) => blocked.has(one));
   // Admit first: once the lost device is out, its person is no member.
-  if (isWelcome && friend && has) await port.admit({ device: peer, known: has, inside, lost: loss.lost, grants });
+  if (isWelcome && has) await port.admit({ device: peer, known: has, inside, lost: loss.lost, grants });
   let removing: Promise<void> | undefined;
-  // The lost device must not stay a pal while a group waits for its keepers.
   const staysPending = await new Promise<boolean>((resolve) => {
-    removing = friend && port.remove(loss, () => resolve(covered !== undefined));
+    removing = port.remove(loss, () => resolve(covered !== undefined));
     void Promise.allSettled([removing]).then(() => resolve(false));
   });
-  port.learn(known);
-  await extendBlock(pals, peer, lost, inside);
-  if (friend === undefined) return [key, known];
-  await changeDevices(pals, friend, lost, added);
+  await changePals();
   // The friend's next list repeats a pending removal, in case this node closes during the wait.
-  if (staysPending) return [key, { ...known, pending: due }];
+  if (staysPending) return due;
   // If a group failed, nothing is saved, and the friend sends the list again on its next connection.
   await removing;
-  return [key, { ...known, pending: covered === undefined ? due : [] }];
+  return covered === undefined ? due : [];
 }
 
 /**

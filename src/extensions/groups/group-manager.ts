@@ -5,7 +5,7 @@
 import { Buffer, nextTurn } from '#platform';
 import { firstValueFrom, map, merge } from 'rxjs';
 import { flagsOf } from '../../base/argument-checks.ts';
-import { HearsayError } from '../../base/errors.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
 import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { maxChatBytes } from '../../base/limits.ts';
@@ -59,12 +59,13 @@ export interface OpenOptions<T = unknown> extends GroupOptions<T> {
 
 /** Options of `node.accept`. @beta */
 export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
-  /**
-   * The local name for the group. If you have a group of that name in which you wrote alone, its content is copied into
-   * the joined group, where your friends can read it.
-   * @defaultValue the inviter's name for it
-   */
+  /** The local name for the group. @defaultValue the inviter's name for it */
   readonly as?: string;
+  /**
+   * Copies what you wrote alone in your group `as` into the joined one, whose members can then read it.
+   * @defaultValue false
+   */
+  readonly bring?: boolean;
   /** Waits for an inviter who is away, as `pals.redeem` does with this option. @defaultValue false */
   readonly wait?: boolean;
   /** @internal Refuses a reader's personal link if the group `as` has content, which a reader could not send. */
@@ -276,7 +277,7 @@ export class GroupManager {
 
   /** @param wasHere whether the group `as` existed when the app first called `node.accept` */
   async accept<T>(link: string, given?: AcceptOptions<T>, wasHere?: boolean): Promise<Group<T>> {
-    const options = groupOptionsOf(given, ['as', 'wait']);
+    const options = groupOptionsOf(given, ['as', 'bring', 'wait']);
     const { as } = options;
     if ((link as unknown) instanceof Promise)
       throw new HearsayError('HEARSAY_BAD_INVITE', {
@@ -284,6 +285,9 @@ export class GroupManager {
         message: 'accept() got a promise. Did you forget "await" before invite()?',
       });
     if (as !== undefined) expectName('as', as);
+    const { bring } = flagsOf({ bring: options.bring }, { bring: false });
+    // Otherwise the inviter, who names the group, would choose which notes it gets.
+    expect(!bring || as !== undefined, 'as', 'to name the group that `bring` takes along', as);
     const keep = this.#retentionOf(options);
     if (flagsOf({ wait: options.wait }, { wait: false }).wait) return this.#acceptPatiently(link, options);
     const route = this.#routeOf(link);
@@ -297,7 +301,8 @@ export class GroupManager {
       if (await this.#joiner.isStillJoined(handle)) return this.#handOut(handle, true, options);
     }
     const joining =
-      this.#joining.get(hash) ?? this.#joiner.join(inviter, { as, keep, wasHere, mustSend: options.mustSend === true });
+      this.#joining.get(hash) ??
+      this.#joiner.join(inviter, { as, bring, keep, wasHere, mustSend: options.mustSend === true });
     this.#joining.set(hash, joining);
     try {
       return await this.#handOut(await joining, false, options);
@@ -323,8 +328,8 @@ export class GroupManager {
   }
 
   async #acceptPatiently<T>(link: string, given: AcceptOptions<T>): Promise<Group<T>> {
-    const { as, retention, files, claim } = given;
-    const options = { as, retention, files, claim } as AcceptOptions;
+    const { as, bring, retention, files, claim } = given;
+    const options = { as, bring, retention, files, claim } as AcceptOptions;
     const wasHere = as !== undefined && this.registry.groups.has(as);
     await this.#port.waitFor({ link, group: { options, wasHere } });
     return this.accept(link, { ...given, wait: false });
@@ -355,7 +360,7 @@ export class GroupManager {
     const { refused, isMember } = await admission.verdict();
     if (refused !== undefined) throw refusalOf(refused, name);
     if (!isMember) {
-      // A device that seemed to be a member when it redeemed the invite has no slot yet.
+      // Only a redemption that has made a friend has taken a slot.
       if (!invite.by.includes(device))
         await invites.command({ type: 'use', peer: device, token: Buffer.from(token, 'hex') });
       await admission.sign(called);

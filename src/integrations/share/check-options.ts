@@ -1,6 +1,7 @@
 /** Checks the options that `share` adds. `withGossip` and the node check the others. */
 import { expectFunction, expectObject, expectText } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
+import { refuseRemovedOptions } from '../../base/removed-options.ts';
 import type { ShareOptions } from './share-types.ts';
 
 /** Leaves room for the number of a further group in the 64 bytes of its name. */
@@ -9,6 +10,7 @@ const MAX_NAME_BYTES = 60;
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function checkOptions(options: ShareOptions): void {
   expectObject('options', options);
+  refuseRemovedOptions('share', options);
   const { name, relay, keys, state, store, refresh, user, invites = 'personal', bar, texts, node } = options;
   expectText('name', name);
   const { length } = new TextEncoder().encode(name);
@@ -26,8 +28,7 @@ export function checkOptions(options: ShareOptions): void {
   if (options.update !== undefined) expectFunction('update', options.update);
   if (user !== undefined) expectText('user', user);
   expect(['personal', 'once'].includes(invites), 'invites', "to be 'personal' or 'once'", invites);
-  for (const [field, value = false] of Object.entries({ bar, confirmJoin: options.confirmJoin }))
-    expect(typeof value === 'boolean', field, 'to be true or false', value);
+  expect(bar === undefined || typeof bar === 'boolean', 'bar', 'to be true or false', bar);
   for (const [field, value] of Object.entries({ texts, node })) if (value !== undefined) expectObject(field, value);
 }
 

@@ -26,8 +26,6 @@ export interface ShareOptions<Store = object, State = unknown> extends Partial<S
   readonly user?: string | undefined;
   /** With `'once'`, each link admits one device, while its maker is online. @defaultValue 'personal' */
   readonly invites?: 'personal' | 'once' | undefined;
-  /** Asks before a personal link makes this browser its person. @defaultValue false */
-  readonly confirmJoin?: boolean | undefined;
   /** With `false`, the bar shows only where the page has a `<hearsay-bar>`. @defaultValue true */
   readonly bar?: boolean | undefined;
   /** Replaces texts of the bar. */

@@ -41,7 +41,7 @@ export function linkEvents(options: NetworkLayerOptions, parts: NetworkParts, di
       if (dialled === undefined && !isRelayed) parts.directAddresses.inboundFrom(host);
       const address = lastingUrlOf(dialled);
       if (address !== undefined) parts.addresses.worked(peer, address);
-      if (dialled !== undefined && parts.isPal(peer)) parts.guard.named([dialled]);
+      if (dialled !== undefined && parts.isChosen(peer)) parts.guard.named([dialled]);
       if (address !== undefined && !isRelayed) parts.bootstrap.reached(address, host);
       events.emit({ type: 'link-up', peer, dialled: dialled !== undefined, via: isRelayed ? 'carried' : 'direct' });
       // The record precedes the hello and the manager's requests: a peer's release check expects it first.

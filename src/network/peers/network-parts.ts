@@ -52,7 +52,16 @@ export interface NetworkPartsPort {
   readonly linkEvents: (parts: NetworkParts) => LinkEvents;
 }
 
+/** What the network layer knows of the node's groups. */
+export interface GroupsView {
+  /** Whether an open group has both devices as members. */
+  haveBoth(one: PeerId, other: PeerId): boolean;
+  /** Whether the peer invited this device to an open group, or used its invite. One user chose the other. */
+  isInvitePartner(peer: PeerId): boolean;
+}
+
 export class NetworkParts {
+  groups: GroupsView = { haveBoth: () => false, isInvitePartner: () => false };
   readonly linkChanges: LinkChangeSource = new LinkChangeSource(() => this.links.peers());
   readonly bootstrap: BootstrapNodes;
   readonly guard: UntrustedAddressGuard;
@@ -83,7 +92,6 @@ export class NetworkParts {
   constructor(options: NetworkLayerOptions, port: NetworkPartsPort) {
     const { identity, config, store, clock, random, host } = options;
     const { limits } = config;
-    const isPal = (peer: PeerId): boolean => this.isPal(peer);
     this.#options = options;
     this.#port = port;
     this.connectivity = new Connectivity(this, clock);
@@ -99,7 +107,7 @@ export class NetworkParts {
       get discover() {
         return port.discovers();
       },
-      isPal,
+      isPal: (peer) => this.isChosen(peer),
       hasWorked: (peer, address) => this.addresses.hasWorked(peer, address),
     });
     this.brokerAddresses = new BrokerAddresses(brokers);
@@ -112,7 +120,7 @@ export class NetworkParts {
       clock,
       maxRecords: limits.maxAddressRecords,
       maxTopicRecords: limits.maxTopicRecords,
-      isPal,
+      isPal: (peer) => this.isChosen(peer),
       allows: (address) => this.guard.allows(address),
       comesFrom: (peer, address) => comesFrom(this.links, peer, address),
       isNear: (peer) => this.isNear(peer),
@@ -133,6 +141,8 @@ export class NetworkParts {
         self: identity.id,
         limits,
         canMeet: config.direct && this.meet !== undefined,
+        areMembers: (one, other) => this.groups.haveBoth(one, other),
+        isInvitePartner: (peer) => this.groups.isInvitePartner(peer),
         isUsed: (peer) => this.overlays.uses(peer) || this.router.serves(peer),
         // Introductions tell friends no other address than the one at a keeper.
         isUseful: (address) => outboxUrls.includes(parseAddress(address).url) || !this.directAddresses.covers(address),
@@ -164,6 +174,16 @@ export class NetworkParts {
   /** Whether our user added that peer. */
   isPal(peer: PeerId): boolean {
     return this.connections.get(peer)?.isPal === true;
+  }
+
+  /** Whether an open group has that peer and this device. */
+  isMember(peer: PeerId): boolean {
+    return this.groups.haveBoth(this.#options.identity.id, peer);
+  }
+
+  /** A pal, or the other end of a group's invite. The two trust each other with addresses. */
+  isChosen(peer: PeerId): boolean {
+    return this.isPal(peer) || this.groups.isInvitePartner(peer);
   }
 
   /** Whether our user added that peer, or it added our user. */
@@ -230,6 +250,7 @@ export class NetworkParts {
       names: this.#names,
       events,
       isTarget: (peer) => this.isPal(peer),
+      isMember: (peer) => this.isMember(peer),
       misbehaved: (peer, reason) => disconnectMisbehaving(events, this.links, peer, reason),
     });
   }
@@ -240,7 +261,7 @@ export class NetworkParts {
     return new HolePuncher({
       meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
       // An offer comes only from a mutual pal, but this node may not know yet that the peer added it.
-      admits: (peer) => meet !== undefined && this.isPal(peer) && this.links.isUp(peer),
+      admits: (peer) => meet !== undefined && this.isChosen(peer) && this.links.isUp(peer),
       stun: () => [
         ...config.stun,
         ...stunServers([...this.connections.all].flatMap(({ link }) => link?.address ?? [])),

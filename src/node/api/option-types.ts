@@ -55,7 +55,8 @@ export interface GossipNodeOptions {
   readonly announce?: string | readonly string[];
   /**
    * The peers for which this node acts as a circuit relay, so that they can be dialled at its address. It sees who
-   * calls whom, but no content. Applies only if others can dial this node. @defaultValue pals
+   * calls whom, but no content. Applies only if others can dial this node. `pals` includes the members of its groups.
+   * @defaultValue pals
    */
   readonly relay?: Carry;
   /**

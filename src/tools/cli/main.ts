@@ -121,7 +121,7 @@ const CLI_MESSAGES: Partial<Record<ErrorCode, (error: HearsayError) => string>> 
   HEARSAY_PORT_IN_USE: ({ field, value }) =>
     `${String(value)} is in use. Choose another ${field === 'port' ? 'port for --web' : '--port'}.`,
   HEARSAY_GROUP_EXISTS: ({ value }) =>
-    `You have a group called "${String(value)}" already. Give this one another name with --as. If only you wrote in it, --as with the same name takes that along.`,
+    `You have a group called "${String(value)}" already. Give this one another name with --as. If only you wrote in it, --as with the same name and --bring takes that along.`,
   HEARSAY_LOCKED: ({ value }) =>
     `A node is running in ${String(value)} already, perhaps in another terminal. Stop it, or choose another --dir. \`hearsay status --dir "${String(value)}"\` shows its process id.`,
 };

@@ -13,6 +13,7 @@ import { namesOthers } from '../../extensions/groups/invites/any-member/link-for
 import type { FileSource } from '../../extensions/groups/files/storage/file-store.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Newcomer } from '../../extensions/devices/me-types.ts';
+import { acceptChat, inviteToChat } from '../../extensions/control/chat-friendships.ts';
 import { removeDevice, removeMember } from '../../extensions/control/remove-member.ts';
 import { changeRole, leaveGroup } from '../../extensions/control/role-change-requests.ts';
 import type { HearsayNode } from '../../full/hearsay-node.ts';
@@ -204,7 +205,12 @@ export class NodeBackend implements PageSource {
       case 'take-back':
         return group.takeBack(command.id);
       case 'remove':
-        return removeMember(group, command.peer as PeerId, command.now ?? true, command.unfriend);
+        return removeMember(
+          group,
+          command.peer as PeerId,
+          command.now ?? true,
+          command.unfriend ? this.#given.node.pals : undefined,
+        );
       case 'may-remove':
         return this.#mayRemove(command.group, command.peer);
       case 'mute':
@@ -292,7 +298,7 @@ export class NodeBackend implements PageSource {
     const { node } = this.#given;
     if (group === undefined) return this.#invitation(await node.pals.invite({ people }));
     const talk = await (group === '' ? node.group(autoGroupName(Date.now()), PAGE_GROUP_OPTIONS) : this.#group(group));
-    const link = await talk.invite({ people, befriend, anyMember });
+    const link = await inviteToChat(talk, { people, befriend, anyMember });
     return { ...(await this.#invitation(link)), ...(namesOthers(link) && { namesOthers: true }) };
   }
 
@@ -307,17 +313,11 @@ export class NodeBackend implements PageSource {
   /** Accepts an invite from a friend or to a group. Both make the inviter a pal, unless the invite is for guests. */
   async #accept(link: string): Promise<void> {
     const { node } = this.#given;
-    const { inviter, group } = parseInvite(link, Date.now());
-    try {
-      await node.accept(link, PAGE_GROUP_OPTIONS).catch((error: HearsayError) => {
-        if (error.code !== 'HEARSAY_GROUP_EXISTS') throw error;
-        return node.accept(link, { as: freeName(String(error.value), node.groups), ...PAGE_GROUP_OPTIONS });
-      });
-    } catch (error) {
-      // The invite named no group, and the two are pals now, so it has done its job.
-      const isFriends = (error as HearsayError).value === 'bad-invite' && node.pals.mutuals().includes(inviter);
-      if (!isFriends || group !== undefined) throw error;
-    }
+    if (parseInvite(link, Date.now()).hasPurpose === undefined) return void (await node.pals.redeem(link));
+    await acceptChat(node, link, PAGE_GROUP_OPTIONS).catch((error: HearsayError) => {
+      if (error.code !== 'HEARSAY_GROUP_EXISTS') throw error;
+      return acceptChat(node, link, { as: freeName(String(error.value), node.groups), ...PAGE_GROUP_OPTIONS });
+    });
   }
 }
 

@@ -59,6 +59,26 @@ test('the restored device gets the group although it removed the lost one before
   expect(cat.trip.people.find(({ name }) => name === 'Ann')?.devices).toEqual([next.id]);
 });
 
+test('a member of an earlier group admits the restored device, and removes the lost one, without being a friend', async () => {
+  const world = new Timed();
+  const [bob, ann] = await world.group('Bob', 'Ann');
+  const backup = await ann.node.me.backup();
+  const club = await bob.node.group('club');
+  await world.until(ann.node.accept(await world.until(club.invite())));
+  await world.settle();
+  await ann.stop();
+  const next = await world.device('Ann', { backup });
+  await world.settle();
+  expect(next.node.groups).toEqual(['club', 'trip']);
+  await world.until(next.node.me.remove(ann.id, { now: true }));
+  await world.settle();
+  await world.until(club.send('after'));
+  await world.settle();
+  expect(club.people.flatMap(({ devices }) => devices).sort()).toEqual([bob.id, next.id].sort());
+  expect((await next.node.group('club')).history.map(({ data }) => data)).toEqual(['after']);
+  expect([bob.node.pals.targets(), next.node.pals.targets()]).toEqual([[], []]);
+});
+
 test('a running device of the user admits the restored one as the same person', async () => {
   const { cat, restore } = await trip();
   await restore();

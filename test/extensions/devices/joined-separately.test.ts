@@ -2,11 +2,11 @@
 import { expect, test } from '@jest/globals';
 import { Timed } from '../groups/support/timed.ts';
 
-test.each([0, 1])('either of two guests who joined before they were linked removes the other: %i', async (i) => {
+test.each([0, 1])('either of two devices who joined before they were linked removes the other: %i', async (i) => {
   const world = new Timed();
   const [bob] = await world.group('Bob');
   const devices = [await world.device('Ann'), await world.device('Ann')] as const;
-  for (const device of devices) await device.join(bob, { befriend: false });
+  for (const device of devices) await device.join(bob);
   await devices[1].stop();
   await devices[1].start({ link: await devices[0].newLink() });
   await world.settle(6_000);
@@ -22,10 +22,10 @@ test.each([0, 1])('either of two guests who joined before they were linked remov
 test.each([0, 1])('after one has left and rejoined, either device removes the other: %i', async (i) => {
   const world = new Timed();
   const [bob, cat] = await world.group('Bob', 'Cat');
-  const laptop = await (await world.device('Ann')).join(bob, { befriend: false });
+  const laptop = await (await world.device('Ann')).join(bob);
   const phone = await laptop.link();
   await world.until(laptop.trip.leave());
-  await laptop.join(cat, { befriend: false });
+  await laptop.join(cat);
   await world.settle();
 
   const [lost, kept] = i === 0 ? [laptop, phone] : [phone, laptop];
@@ -36,7 +36,7 @@ test.each([0, 1])('after one has left and rejoined, either device removes the ot
 });
 
 test.each([2, 3] as const)(
-  'under v%i, a friend removes a device that was lost before its sibling joined',
+  'under v%i, the inviter removes a device that was lost before its sibling joined',
   async (v) => {
     const world = new Timed(v);
     const [bob, phone] = await world.group('Bob', 'Ann');

@@ -72,7 +72,7 @@ const inBrowser = (): void => {
     }, link);
     expect(asked).toEqual([{ name: expect.stringMatching(/Chrom/), code: found.shown }]);
     const lines = ['I have the tickets', 'from the phone'];
-    expect(found).toEqual({ name: 'Ann', shown: found.shown, lines, friends: 1 });
+    expect(found).toEqual({ name: 'Ann', shown: found.shown, lines, friends: 0 });
     expect(await history(bob, ({ length }) => length === 2)).toEqual(lines.map((line) => `Ann: ${line}`));
 
     await tab.run((lost) => node.me.remove(lost), laptop.id);

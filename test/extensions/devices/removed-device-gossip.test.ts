@@ -51,6 +51,7 @@ test.each(['pals', 'anybody'] as const)('under %s, a removed device is neither h
 async function family(version: 2 | 3 = 3) {
   const world = new Timed(version);
   const [laptop, bob] = await world.group('Ann', 'Bob');
+  await laptop.meet(bob);
   const kim = await world.device('Kim', { storeForFriends: true });
   for (const device of [laptop, bob]) await device.befriend(kim);
   const phone = await laptop.link();
@@ -150,10 +151,10 @@ describe('a friend who hears of a removal only through a group', () => {
   });
 });
 
-test('a device of the user learns of a removal from a guest in a group', async () => {
+test('a device of the user learns of a removal from a member of a group', async () => {
   const world = new Timed();
   const [laptop] = await world.group('Ann');
-  const gus = await (await world.device('Gus')).join(laptop, { befriend: false });
+  const gus = await (await world.device('Gus')).join(laptop);
   const [phone, tablet] = [await laptop.link(), await laptop.link()];
   await world.settle();
   for (const device of [phone, tablet]) await device.stop();
@@ -165,4 +166,21 @@ test('a device of the user learns of a removal from a guest in a group', async (
   expect(tablet.node.pals.targets()).toEqual([laptop.id]);
   expect(tablet.node.me.devices.map(({ id }) => id)).toEqual([tablet.id, laptop.id]);
   expect(gus.node.pals.targets()).toEqual([]);
+});
+
+test('adding a device that a member has removed adds no other, and adding a present one adds all', async () => {
+  const world = new Timed();
+  const [ann, laptop] = await world.group('Ann', 'Bob');
+  const [phone, tablet] = [await laptop.link(), await laptop.link()];
+  await phone.stop();
+  await world.until(laptop.node.me.remove(phone.id, { now: true }));
+  await world.settle();
+  await world.until(ann.node.pals.meet(phone.id));
+  await ann.stop();
+  await ann.start();
+  await world.settle();
+  expect(ann.node.pals.targets()).toEqual([phone.id]);
+  await ann.meet(laptop);
+  await world.settle();
+  expect(ann.node.pals.targets()).toEqual(expect.arrayContaining([laptop.id, tablet.id]));
 });

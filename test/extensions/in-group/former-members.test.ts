@@ -23,7 +23,7 @@ test("a former member's call counts after the chat of later ones was dropped", a
   const [ann] = await world.group('Ann');
   const { items } = await listAt(world, ann);
   const visit = async (act: (guest: Device) => Promise<unknown>): Promise<void> => {
-    const guest = await (await world.device('Guest')).join(ann, { befriend: false });
+    const guest = await (await world.device('Guest')).join(ann);
     await world.until(act(guest));
     await world.until(guest.trip.leave());
     await guest.stop();

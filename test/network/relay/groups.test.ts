@@ -28,3 +28,17 @@ test.each([3, 7])('a group of %i goes on when its inviter has left', async (size
     groups.map(() => size - 1),
   );
 });
+
+test('a member that nobody can dial invites through its inviter, who relays for it until its removal', async () => {
+  const [ann, bob, cat] = [
+    await start('Ann', 'ws://127.0.0.1:0'),
+    await start('Bob', false),
+    await start('Cat', false),
+  ];
+  const trip = await ann.group('trip');
+  const atBob = await bob.accept(await trip.invite());
+  const atCat = await cat.accept(await atBob.invite());
+  expect([atCat.people.length, ann.pals.targets(), bob.pals.targets()]).toEqual([3, [], []]);
+  await trip.remove(bob.id);
+  while (bob.addresses.length > 0) await next(bob.events$, ({ type }) => type === 'addresses');
+});

@@ -166,10 +166,7 @@ export const CORE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'trust-overtakes-lines': {
     fault: 'A new label, an unblock or a new friend admits somebody to the lines from before it.',
     rows: ['burst'],
-    changes: [
-      ['pals/pals-agent.ts', "['meet', 'part', 'unfriend', 'block', 'unblock', 'redeem']", "['part', 'unfriend']"],
-      CHANGE_AT_ONCE,
-    ],
+    changes: [['pals/pals-agent.ts', "['meet', 'part', 'block', 'unblock', 'redeem']", "['part']"], CHANGE_AT_ONCE],
   },
   'part-overtakes-lines': {
     fault: 'The loss of a label takes somebody from the readers of the lines from before it.',

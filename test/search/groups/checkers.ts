@@ -90,7 +90,7 @@ export const CHECKERS = {
   },
   'private-stays-private': {
     promise:
-      'A message moves to another group only with `accept(link, { as })`, or between private groups of one person',
+      'A message moves to another group only with `accept(link, { bring })`, or between private groups of one person',
     *always({ model, opens }) {
       for (const open of opens)
         for (const said of messagesIn(open, model))
@@ -353,6 +353,9 @@ export const CHECKERS = {
   },
   'files-arrive': {
     promise: 'A file arrives unchanged from a member who has it, or from a keeper who was said to have all',
+  },
+  'no-unasked-friend': {
+    promise: "A group's invite makes no friend: a node adds only people whose friendship its user has asked for",
   },
   'links-are-limited': {
     promise: 'An invite link admits no more people than its use limit, and nobody after `uninvite`',

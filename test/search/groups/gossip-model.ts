@@ -60,10 +60,25 @@ export class GossipModel {
   /** Every change of the config that a person has asked for. */
   readonly #wishes = new Map<string, readonly Partial<GossipConfig>[]>();
   readonly #choices: Choice[] = [];
+  /** Each as "person/other person". */
+  readonly #wanted = new Set<string>();
   readonly #pasts = new Map<Device, Past>();
 
   constructor(model: Model) {
     this.#model = model;
+  }
+
+  /** A person adds another, or makes or uses an invite for a friendship with them. */
+  wants({ person }: Device, other: Device): void {
+    this.#wanted.add(`${person}/${other.person}`);
+  }
+
+  #expectWanted(device: Device, other: Device): void {
+    const { person } = device;
+    // A group's invite makes friends in the previous release, and a person's devices share their friends.
+    const isEarlier = this.#model.world.devices.some((one) => one.person === person && one.traits.isEarlier === true);
+    if (other.person !== person && !isEarlier && !this.#wanted.has(`${person}/${other.person}`))
+      this.#model.broke('no-unasked-friend', `${device.label} has added ${other.label}, and nobody asked for that`);
   }
 
   follow(device: Device, { pals }: HearsayNode): void {
@@ -76,6 +91,7 @@ export class GossipModel {
         if (type === 'part' || type === 'away' || (type === 'meet' && !past.targets.has(other)))
           past.changed.set(other, this.#model.epoch);
         if (type === 'meet') past.targets.add(other);
+        if (type === 'meet') this.#expectWanted(device, other);
         for (const tip of this.tips.values()) {
           if (tip.by === device && type === 'meet') tip.targets.add(other);
           if (type === 'part' && (tip.by === device || tip.by === other))

@@ -92,7 +92,7 @@ async function friendOf(page: Tab, form: Form) {
   const lines: unknown[] = [];
   running.received$.subscribe(({ data }) => lines.push(data));
   const join = (link: string, as: string | null): Promise<void> =>
-    tab.use(async (ours) => void (await (as ? ours.accept(link, { as }) : ours.pals.redeem(link))));
+    tab.use(async (ours) => void (await (as ? ours.accept(link, { as, bring: true }) : ours.pals.redeem(link))));
   await page.run(join, await (group ?? node.pals).invite(), group?.name ?? null);
   const has = async (last: string): Promise<unknown[]> => {
     if (!lines.includes(last)) await next(running.received$, ({ data }) => data === last);

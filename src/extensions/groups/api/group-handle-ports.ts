@@ -35,7 +35,7 @@ export interface HeldEdits {
 export interface LinkOptions {
   readonly people: number | undefined;
   readonly device: boolean | undefined;
-  readonly befriend: boolean;
+  readonly makesFriends: boolean;
 }
 
 export interface HandlePort {

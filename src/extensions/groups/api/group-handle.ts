@@ -61,6 +61,7 @@ export class GroupHandle<T = unknown> extends GroupContext implements Group<T> {
   readonly file: Group['file'] = (attachment) => this.files.file(attachment);
   readonly share: Group['share'] = (name, replica) => this.replicas.share(name, replica);
   readonly invite: Group['invite'] = (options) => this.#membership.invite(options);
+  readonly inviteFriends: Group['invite'] = (options) => this.#membership.invite(options, true);
   readonly placesLeft: Group['placesLeft'] = (link) => this.port.invites.placesLeft(link);
   readonly uninvite: Group['uninvite'] = (link) => this.#membership.uninvite(link);
   readonly remove: Group['remove'] = (id, options) => this.#membership.remove(id, options);

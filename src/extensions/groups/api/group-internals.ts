@@ -59,6 +59,8 @@ export interface ShownGroup extends Pick<Group, 'people'>, Commands<'membership'
   readonly protocol: GroupProtocol;
   readonly shell: GroupShell;
   readonly companions: DocumentGroup['companions'];
+  /** As `invite`. This node also adds the link's users as pals, and the link says so. */
+  readonly inviteFriends: Group['invite'];
   /** The people who have said that they go on in another group, the latest first. */
   readonly movers: readonly Mover[];
 }

@@ -4,6 +4,7 @@
  */
 import { flagsOf, optionsOf } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
+import { refuseRemovedOptions } from '../../../base/removed-options.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
 import { isLink } from '../membership/personal-links.ts';
 import { parseInvite } from '../../../pals/invite-link.ts';
@@ -29,19 +30,20 @@ export class MembershipCalls {
     [this.#group, this.#barrier, this.#departures, this.#closing] = [group, barrier, departures, closing];
   }
 
-  async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {
+  /** @param makesFriends for the command and its page, whose user offers a friendship, too */
+  async invite(options?: Parameters<Group['invite']>[0], makesFriends = false): Promise<string> {
     const group = this.#group;
     expect(typeof options !== 'number', 'options', 'to be an object such as `{ people: 5 }`', options);
-    const { for: whom, ...others } = optionsOf(options, ['people', 'device', 'befriend', 'anyMember', 'for']);
+    refuseRemovedOptions('invite', options);
+    const { for: whom, ...others } = optionsOf(options, ['people', 'device', 'anyMember', 'for']);
     if (whom !== undefined) return this.#invitePersonally(whom, others);
-    const { people, device, befriend = true, anyMember = false } = others;
+    const { people, device, anyMember = false } = others;
     expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
     await this.#expectMayInvite(device === true);
-    expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
     expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);
-    const purpose = befriend ? group.protocol.invitePurpose : 'guest';
+    const purpose = makesFriends ? group.protocol.invitePurpose : 'guest';
     const link = await (anyMember
-      ? group.port.linkForAnyMember!({ people, device, befriend })
+      ? group.port.linkForAnyMember!({ people, device, makesFriends })
       : group.port.invites.make({
           group: group.name,
           isOwn: device,
@@ -53,13 +55,10 @@ export class MembershipCalls {
     return link;
   }
 
-  async #invitePersonally(
-    whom: string | Person,
-    { people, device, befriend, anyMember }: InviteOptions,
-  ): Promise<string> {
+  async #invitePersonally(whom: string | Person, { people, device, anyMember }: InviteOptions): Promise<string> {
     const isOwn = typeof whom === 'object' && this.#personOf(whom)?.me === true;
     expect(isOwn || isPersonName(whom), 'for', 'to be a name of 1 to 64 bytes, or your own entry of `people`', whom);
-    for (const [name, value] of Object.entries({ people, device, befriend, anyMember }))
+    for (const [name, value] of Object.entries({ people, device, anyMember }))
       expect(value === undefined || value === false, name, 'to be left out with `for`', value);
     await this.#expectMayInvite(isOwn);
     return this.#group.port.personalLink!(isOwn ? undefined : (whom as string));
@@ -107,22 +106,19 @@ export class MembershipCalls {
   /** `id` is that of a person, or of one of this user's devices. */
   async remove(id: PeerId, options?: Parameters<Group['remove']>[1]): Promise<void> {
     const group = this.#group;
-    const { our, invites } = group.port;
-    const { now, unfriend, revoke } = flagsOf(options, { now: true, unfriend: false, revoke: false });
+    const { our } = group.port;
+    const { now, revoke } = flagsOf(options, { now: true, revoke: false });
     const isOurs = group.people.some(({ me, devices }) => me && devices.includes(id));
     // When two people turn out to be devices of one user, `people` keeps only one of their ids. Both name that user.
     const wasPerson = group.shell.members.grants.some(({ device, isOwn }) => device === id && !isOwn);
     const person =
       group.people.find((one) => one.id === id) ??
       group.people.find(({ devices }) => wasPerson && devices.includes(id));
-    expect(typeof unfriend === 'boolean', 'unfriend', 'to be true or false', unfriend);
-    expect(!unfriend || !(isOurs || person?.me === true), 'unfriend', 'to be left out for yourself', unfriend);
     if (id === our) return this.#closing.removeSelf();
     if (!isOurs && person?.me === true) return this.#closing.removeSelf({ everywhere: true, now });
     if (!isOurs && person === undefined) throw nobodyError(id, group.name);
     const devices = isOurs ? [id] : person!.devices;
     await this.#departures.remove(devices, !isOurs, now, revoke);
-    if (unfriend) await invites.command({ type: 'unfriend', devices });
     await group.port.reportOpenLinks?.();
   }
 

@@ -20,6 +20,8 @@ const GOODBYE_WAIT_MS = 20_000;
 export interface JoinWishes {
   /** The local name for the group. It defaults to the name that the inviter uses. */
   readonly as: string | undefined;
+  /** Whether the user's own content in the group `as` is to be copied into the joined one. */
+  readonly bring: boolean;
   /** The app's retention, or `undefined` if the page or the command joins the group. */
   readonly keep: Retention | undefined;
   /** Whether a local group had the name `as` when the app chose it. By default, whether one has it now. */
@@ -74,7 +76,7 @@ export class GroupJoiner {
   }
 
   async #join(inviter: JoinRoute, wishes: JoinWishes): Promise<AnyHandle> {
-    await this.#expectFreeNameFor(inviter, wishes.as);
+    await this.#expectFreeNameFor(inviter, wishes);
     await inviter.redeem();
     const welcome = await this.#welcome(inviter);
     const entered = this.#queue.then(() =>
@@ -139,7 +141,7 @@ export class GroupJoiner {
   async #enter(
     welcome: GroupWelcome,
     { hash: invite, asHost, isReader }: JoinRoute,
-    { as, keep, wasHere = false, mustSend }: JoinWishes,
+    { as, bring, keep, wasHere = false, mustSend }: JoinWishes,
   ): Promise<AnyHandle> {
     const { person } = welcome;
     const known = this.#registry.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
@@ -149,11 +151,11 @@ export class GroupJoiner {
       await this.#running.upgrade(known, versionOf(welcome));
       return this.#running.open(known, keep);
     }
-    if (mustSend && isReader === true && as !== undefined && (await this.#whyTaken(as)) === 'written')
+    if (mustSend && bring && isReader === true && as !== undefined && (await this.#whyTaken(as)) === 'written')
       throw readerError(as);
     // A private group that another device of the user has brought here since then was not meant to be shared.
     if (as !== undefined)
-      await this.#expectFreeName(as, wasHere || this.#registry.groups.get(as)?.creator === this.#port.our);
+      await this.#expectFreeName(as, bring && (wasHere || this.#registry.groups.get(as)?.creator === this.#port.our));
     const name = as ?? (await this.#freeName(welcome.name));
     const replaced = this.#registry.groups.get(name);
     const group = {
@@ -167,8 +169,8 @@ export class GroupJoiner {
   }
 
   /** Checks the local name before the link is used up. It asks the inviter only if a group here may have that name. */
-  async #expectFreeNameFor(inviter: JoinRoute, as: string | undefined): Promise<void> {
-    if (as === undefined ? this.#registry.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
+  async #expectFreeNameFor(inviter: JoinRoute, { as, bring }: JoinWishes): Promise<void> {
+    if (as === undefined ? this.#registry.groups.size === 0 : mayTake(await this.#whyTaken(as), bring)) return;
     const invitedTo = await inviter.group().catch((error: unknown) => {
       // Only the inviter can tell whether the link leads back into the group of that name.
       const isUntold = inviter.groupId === undefined && (error as HearsayError).code === 'HEARSAY_UNREACHABLE';
@@ -176,22 +178,20 @@ export class GroupJoiner {
     });
     // An any-member link names its group itself, so the id is known even if no member answers, or all refuse.
     const known = this.#registry.nameOf((group) => idOfGroup(group) === (invitedTo?.id ?? inviter.groupId));
-    if (known === undefined) await this.#expectFreeName(as ?? invitedTo?.name, as !== undefined);
+    if (known === undefined) await this.#expectFreeName(as ?? invitedTo?.name, bring);
   }
 
   /**
-   * A private group is copied into the joined one only if the app itself chose the name. Otherwise an inviter could
-   * choose a name, and read what the user wrote alone under it.
    * @throws HearsayError `HEARSAY_GROUP_EXISTS` if an existing group has to keep the name
    */
-  async #expectFreeName(name: string | undefined, isChosen: boolean): Promise<void> {
+  async #expectFreeName(name: string | undefined, bring: boolean): Promise<void> {
     const why = name === undefined ? undefined : await this.#whyTaken(name);
-    if (why === undefined || (why === 'written' && isChosen)) return;
+    if (mayTake(why, bring)) return;
     const other = `give this one another name: node.accept(link, { as: '${name}-2' })`;
     const message =
       why === 'shared'
         ? `You have a group called "${name}" already. G${other.slice(1)}`
-        : `You have a group called "${name}" already, and wrote in it alone. To take that along, so that your friends can read it, call node.accept(link, { as: '${name}' }). To keep it to yourself, ${other}`;
+        : `You have a group called "${name}" already, and wrote in it alone. To take that along, so that its members can read it, call node.accept(link, { as: '${name}', bring: true }). To keep it to yourself, ${other}`;
     throw new HearsayError('HEARSAY_GROUP_EXISTS', { field: 'as', message, value: name });
   }
 
@@ -217,6 +217,10 @@ export class GroupJoiner {
     }
     return free;
   }
+}
+
+function mayTake(whyTaken: 'shared' | 'written' | undefined, bring: boolean): boolean {
+  return whyTaken === undefined || (whyTaken === 'written' && bring);
 }
 
 function removedError(name: string): HearsayError {

@@ -67,7 +67,7 @@ export interface SavedGroup extends GroupCredentials {
   readonly person?: PeerId;
   /** The invite that admitted this device, as the hash of its token. */
   readonly invite?: string;
-  /** The member who admitted this device without becoming its friend. */
+  /** The member who admitted this device. 0.12 left it out if the two became friends. */
   readonly guestOf?: PeerContact;
   /** The maker of the any-member invite link, if another member admitted this device on the maker's behalf. */
   readonly invitedBy?: PeerContact;

@@ -95,6 +95,13 @@ export class RunningGroups {
     return this.#open.handles;
   }
 
+  /** The open groups that have both this device and that one. */
+  sharedWith(device: PeerId): readonly AnyHandle[] {
+    return this.handles.filter(
+      ({ shellIfAny: shell }) => shell?.members.mayRead(this.#port.our) === true && shell.members.mayRead(device),
+    );
+  }
+
   /** The people of all open groups. */
   get people(): readonly Person[] {
     return this.#open.handles.flatMap(({ people }) => people);

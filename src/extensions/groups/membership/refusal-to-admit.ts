@@ -1,5 +1,5 @@
 /**
- * Decides whether an ordinary invite admits a device. The slot, the friendship, the grant and `placesLeft` all follow
+ * Decides whether an ordinary invite admits a device. The slot, the grant and `placesLeft` all follow
  * from the answer. `any-member/link-keys.ts` decides for any-member links. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';

@@ -18,7 +18,7 @@ export interface RouterParts {
   readonly links: AnyLinks;
   readonly names: TopicNames;
   readonly addresses: AddressManager;
-  readonly connections: Pick<ConnectionManager, 'isMutual'>;
+  readonly connections: Pick<ConnectionManager, 'mayFind'>;
   /** The topics whose requests do not go to the agent host. */
   readonly fairTopics: ReadonlyMap<string, RequestHandler>;
   /** Feeds an input to the connection manager. */
@@ -62,8 +62,7 @@ export function makeRouter({ clock, config, events, host }: NetworkLayerOptions,
     },
     overlay: (peer, name, payload) => overlays().received(peer, name, payload),
     find: (peer, sought) => {
-      // Only a mutual pal learns an address, and only that of another one.
-      if (!overlays().admits(peer) || !connections.isMutual(peer) || !connections.isMutual(sought)) return;
+      if (!overlays().admits(peer) || !connections.mayFind(peer, sought)) return;
       const { record } = addresses.contact(sought);
       const shown = record && addresses.forwarded(sought, record, [peer]);
       if (shown !== undefined) router.record(peer, shown);

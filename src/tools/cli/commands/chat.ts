@@ -10,6 +10,7 @@ export function addChat(program: Command, terminal: Terminal, failed: () => void
     .description('talk in a group of friends until Ctrl-C: it prints what they write, and sends what you type')
     .argument('<group>', 'the name of your group, or the invite of a friend')
     .option('--as <name>', "your own name for a friend's group (default: your friend's)")
+    .option('--bring', 'with --as: let the members read what you wrote alone under that name')
     .option('--name <name>', 'what friends call you from now on (default: your user name)')
     .addOption(removedOption('--group-protocol'))
     .addOption(portOption())

@@ -22,6 +22,7 @@ const CHANGES: Readonly<Record<string, (world: Timed, bob: Device, ann: Device) 
 test.each(Object.keys(CHANGES))('%s makes a backup stale, also after a restart', async (change) => {
   const world = new Timed();
   const [ann, bob] = await world.group('Ann', 'Bob');
+  await ann.meet(bob);
   await bob.node.me.backup();
   expect(bob.node.me.isBackupStale).toBe(false);
   await CHANGES[change]!(world, bob, ann);
@@ -56,6 +57,7 @@ test.each([false, true])(
   async (meets) => {
     const world = new Timed();
     const [ann, bob] = await world.group('Ann', 'Bob');
+    await ann.meet(bob);
     const backup = await bob.node.me.backup();
     const atMs = bob.node.me.backedUpMs;
     await world.settle();

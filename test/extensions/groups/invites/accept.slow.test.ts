@@ -14,7 +14,7 @@ import { crashed, Friends, history, linesOf, people, type Friend } from '../supp
 const sameLink = (friends: readonly Friend[], link: string): Promise<PromiseSettledResult<Group<string>>[]> =>
   Promise.allSettled(friends.map((friend) => friend.accept<string>(link, { as: 'trip' })));
 
-test('what somebody wrote alone comes along into the group that the app gives the same name', async () => {
+test('what somebody wrote alone comes along with `bring`', async () => {
   const friends = new Friends();
   const [[, ann]] = await friends.group('Ann');
   await ann.send('welcome');
@@ -24,7 +24,7 @@ test('what somebody wrote alone comes along into the group that the app gives th
   early.messages$.subscribe(({ data }) => heard.push(data));
   for (const text of ['anybody here?', 'ok', 'ok']) await early.send(text);
   const [accepted] = await Promise.all([
-    bob.accept<string>(await ann.invite(), { as: 'trip' }),
+    bob.accept<string>(await ann.invite(), { as: 'trip', bring: true }),
     early.send('I am late'),
   ]);
   expect(accepted).toBe(early);
@@ -54,7 +54,7 @@ test('messages that came along wait for a member, in sight, and are said once, a
     return follow(shell);
   };
   let isOver = false;
-  void bob.accept(link, { as: 'trip' }).then(() => (isOver = true));
+  void bob.accept(link, { as: 'trip', bring: true }).then(() => (isOver = true));
   while (!isOver) {
     await new Promise(setImmediate);
     if (annNode.peers.length === 0) clock.advance(1_000);
@@ -92,7 +92,7 @@ test.each([
   openDoc(early).getArray('list').push(['milk']);
   await early.send('two');
   stop(implementationOf(early) as GroupHandle);
-  void bob.accept(await ann.invite(), { as: 'trip' }).catch(() => undefined);
+  void bob.accept(await ann.invite(), { as: 'trip', bring: true }).catch(() => undefined);
   await people(ann, ({ length }) => length === 2);
   for (let turns = 0; turns < 100; turns += 1) await new Promise(setImmediate);
   const remains = await crashed(bob);
@@ -129,7 +129,7 @@ test('a document that somebody wrote alone comes along, whether it is open or no
   while (Object.keys((implementationOf(early) as GroupHandle<string>).shell.saved('')).length < 2)
     await new Promise(setImmediate);
   closed.destroy();
-  await bob.accept(await ann.invite(), { as: 'trip' });
+  await bob.accept(await ann.invite(), { as: 'trip', bring: true });
   expect(listOf(early, 'closed').toJSON()).toEqual([]);
   const atAnn = [listOf(ann, 'open'), listOf(ann, 'closed')];
   while (atAnn.some(({ length }) => length === 0)) await new Promise(setImmediate);
@@ -146,7 +146,7 @@ test('an inviter cannot choose a name to read what somebody wrote alone, and the
   await expect(bob.accept(link)).rejects.toMatchObject({
     code: 'HEARSAY_GROUP_EXISTS',
     message: expect.stringContaining(
-      "To take that along, so that your friends can read it, call node.accept(link, { as: 'diary' })",
+      "To take that along, so that its members can read it, call node.accept(link, { as: 'diary', bring: true })",
     ),
   });
   expect(bob.pals.targets()).toEqual([]);
@@ -196,7 +196,7 @@ test('a group in which somebody was alone comes along with its open invites, whi
   const [[, ann]] = await friends.group('Ann');
   const bob = await friends.node('Bob');
   const early = await (await bob.group<string>('trip')).invite();
-  await bob.accept(await ann.invite(), { as: 'trip' });
+  await bob.accept(await ann.invite(), { as: 'trip', bring: true });
   const cat = await (await friends.node('Cat')).accept<string>(early);
   expect(await people(cat, ({ length }) => length === 3)).toHaveLength(3);
 });

@@ -30,10 +30,6 @@ async function hasKeys(count: number, ...groups: Group<string>[]): Promise<void>
   for (const group of groups) await heard(group, () => openKeys(group) === count);
 }
 
-async function mutual(one: HearsayNode, other: HearsayNode): Promise<void> {
-  for (const type of ['meet', 'near']) await next(one.pals.changes$, (it) => it.type === type && it.peer === other.id);
-}
-
 /** A clock that the test can set ahead. */
 function shifted(): Clock & { aheadMs: number } {
   const clock = { ...systemClock, aheadMs: 0, now: (): number => systemClock.now() + clock.aheadMs };
@@ -54,7 +50,7 @@ async function annAway(options: Parameters<Group['invite']>[0] = {}, version?: 2
 
 describe('while the inviter is offline', () => {
   test.each([2, 3] as const)(
-    'a member admits the newcomer, whom the inviter befriends later and can remove, under v%i',
+    'a member admits the newcomer, whom the inviter can remove later, under v%i',
     async (version) => {
       const { friends, ann, bob, atBob, link } = await annAway({}, version);
       const cat = await friends.node('Cat');
@@ -62,10 +58,9 @@ describe('while the inviter is offline', () => {
       expect(await history(atCat, (lines) => lines.length === 1)).toEqual(['Ann: before']);
       await atCat.send('hello');
       expect(await history(atBob, (lines) => lines.length === 2)).toEqual(['Ann: before', 'Cat: hello']);
-      expect([cat.pals.targets(), bob.pals.targets()]).toEqual([[ann.id], [ann.id]]);
+      expect([cat.pals.targets(), bob.pals.targets()]).toEqual([[], []]);
       await expect(atBob.remove(cat.id)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
       const [again, trip] = await back(friends, ann, 'Ann');
-      await mutual(again, cat);
       await history(trip, (lines) => lines.length === 2);
       await trip.remove(cat.id);
       expect([trip.placesLeft(link), again.pals.placesLeft(link)]).toEqual([0, 0]);
@@ -83,8 +78,8 @@ describe('while the inviter is offline', () => {
     expect(membersOf(atBob).secrets).toEqual([]);
   });
 
-  test('a guest gains no friend, and finds the inviter after a restart when the other member is gone', async () => {
-    const { friends, ann, bob, link } = await annAway({ befriend: false });
+  test('a newcomer gains no friend, and finds the inviter after a restart when the other member is gone', async () => {
+    const { friends, ann, bob, link } = await annAway();
     const cat = await friends.node('Cat');
     await (await cat.accept<string>(link)).send('hello');
     await Promise.all([bob.close(), cat.close()]);
@@ -92,7 +87,7 @@ describe('while the inviter is offline', () => {
     const [guest] = await back(friends, cat, 'Cat');
     await history(trip, (lines) => lines.includes('Cat: hello'));
     await trip.uninvite();
-    expect([again.pals.targets(), guest.pals.targets(), names(trip)]).toEqual([[bob.id], [], ['Ann', 'Bob', 'Cat']]);
+    expect([again.pals.targets(), guest.pals.targets(), names(trip)]).toEqual([[], [], ['Ann', 'Bob', 'Cat']]);
   });
 
   test('a member that was offline when the link was made honours its first link key, with the group closed', async () => {
@@ -139,7 +134,7 @@ describe('another attempt', () => {
     await first.close();
     const cat = await friends.node('Cat', {}, remains);
     await history(await cat.accept<string>(link), (lines) => lines.length === 1);
-    expect([openKeys(atBob), cat.pals.targets()]).toEqual([1, [parseInvite(link, 0).inviter]]);
+    expect(openKeys(atBob)).toBe(1);
   });
 
   test('under another name, at a member who has not heard of the first, is the same use', async () => {
@@ -320,12 +315,11 @@ test.each([
   'under v%i the inviter confirms the goodbye of somebody who came by a link, who can return by its next place',
   async (version, removalsLeft) => {
     const friends = new Friends(version);
-    const [[ann, trip]] = await friends.group('Ann');
+    const [[, trip]] = await friends.group('Ann');
     const link = await trip.invite({ ...ANY, people: 2 });
     const cat = await friends.node('Cat');
     const atCat = await cat.accept(link);
-    await mutual(ann, cat);
-    expect(trip.placesLeft(link)).toBe(1);
+    while (trip.placesLeft(link) !== 1) await new Promise(setImmediate);
     await atCat.leave();
     await named(trip, 'Ann');
     await handleOf(trip).command((core) => core.tick());
@@ -443,8 +437,8 @@ describe('under group protocol v3', () => {
     await bob.close();
     const cat = await friends.node('Cat');
     await (await cat.accept<string>(link)).send('hello');
-    const [again, atAgain] = await back(friends, bob, 'Bob');
-    await mutual(again, cat);
+    const [, atAgain] = await back(friends, bob, 'Bob');
+    await named(atAgain, 'Ann', 'Bob', 'Cat', 'Dan');
     await hasKeys(2, trip, atDan);
     await atAgain.uninvite(link);
     await hasKeys(0, trip, atDan);

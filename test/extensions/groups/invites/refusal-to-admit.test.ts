@@ -24,7 +24,7 @@ test.each(['open', 'closed'])('a stranger whom the %s group refuses gets no slot
   await done(world, ann.trip.setInviters('admins'));
   const eve = await world.device('Eve');
   await expectRefused(world, eve, bob, link, { code: 'HEARSAY_REFUSED', value: 'may-not-invite' });
-  await expect(world.until(eve.node.pals.redeem(link))).rejects.toMatchObject({ value: 'may-not-invite' });
+  await expect(world.until(eve.node.pals.redeem(link))).rejects.toMatchObject({ code: 'HEARSAY_BAD_INVITE' });
   await done(world, ann.trip.setInviters('members'));
   expect(bob.trip.placesLeft(link)).toBe(1);
 });
@@ -37,10 +37,10 @@ test('a link to a group that the inviter has left makes no friend', async () => 
   await expectRefused(world, await world.device('Eve'), bob, link, { code: 'HEARSAY_NOT_A_MEMBER' });
 });
 
-test.each([true, false])('a member who gains nothing by a link takes no slot (befriend: %s)', async (befriend) => {
+test('a member takes no slot of a link', async () => {
   const world = new Timed();
   const [ann, bob] = await world.group('Ann', 'Bob');
-  const link = await world.until(ann.trip.invite({ befriend }));
+  const link = await world.until(ann.trip.invite());
   await world.until(bob.node.accept(link));
   expect(ann.trip.placesLeft(link)).toBe(1);
   await done(world, (await world.device('Cat')).node.accept(link));

@@ -19,7 +19,7 @@ test('an inviter who returns after accept has timed out does not admit the devic
   await expect(world.until(bob.node.accept(link))).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
   await ann.start();
   await world.settle(120_000);
-  expect([ann.node.pals.mutuals(), ann.people]).toEqual([[bob.id], ['Ann: 1']]);
+  expect(ann.people).toEqual(['Ann: 1']);
   await world.until(bob.node.accept(link));
   expect(ann.people).toEqual(['Ann: 1', 'Bob: 1']);
 });

@@ -10,7 +10,7 @@ import '../../../support/cheap-scrypt.ts';
 
 /** Joins without befriending the inviter, who would otherwise pass on the news of a lost device. */
 async function joinAsGuest(world: Timed, guest: Device, inviter: Device): Promise<void> {
-  const link = await world.until(inviter.trip.invite({ befriend: false }));
+  const link = await world.until(inviter.trip.invite());
   guest.trip = await world.until(guest.node.accept(link, { as: 'trip' }));
   await world.settle();
 }

@@ -11,7 +11,7 @@ afterEach(() => void jest.restoreAllMocks());
 test.each([
   [true, 4],
   [false, 3],
-])('the overlay calms down after removals from a large group, befriend: %s', async (befriend, seed) => {
+])('the overlay calms down after removals from a large group, among friends: %s', async (areFriends, seed) => {
   // The ids and the nodes' choices shape the overlay, and with it the traffic.
   const random = seededRandom(seed);
   jest
@@ -19,7 +19,8 @@ test.each([
     .mockImplementation((length) => Buffer.alloc(length).map(() => random.below(256)));
   const world = new Timed();
   const [ann] = await world.group('Ann');
-  for (let i = 0; i < 14; i += 1) await (await world.device(`Guest ${i}`)).join(ann, { befriend });
+  for (let i = 0; i < 14; i += 1) await (await world.device(`Guest ${i}`)).join(ann);
+  if (areFriends) await ann.meet(...world.devices.slice(1));
   const [removed, members] = [world.devices.slice(1, 6), world.devices.slice(6)];
   // The network schedules one event for each frame.
   const after = jest.spyOn(world.time, 'after');

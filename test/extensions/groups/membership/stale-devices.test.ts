@@ -97,6 +97,7 @@ test('me.revoke right after a start keeps the messages of a device that was rest
 test('a friend who opens a group to remove a lost device keeps the messages that a member has', async () => {
   const world = new Timed();
   const [bob, laptop, cat] = await world.group('Bob', 'Ann', 'Cat');
+  await laptop.meet(bob);
   const phone = await laptop.link();
   await done(world, laptop.trip.leave());
   await done(world, bob.trip.close());

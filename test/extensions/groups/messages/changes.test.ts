@@ -33,7 +33,7 @@ test('what somebody changed alone comes along into the group of a friend as it r
   await alone.edit(alone.history[0]!.id, 'oat milk');
   await alone.takeBack(alone.history[1]!.id);
   const trip = await ann.group<string>('trip');
-  await bob.accept(await trip.invite(), { as: 'trip' });
+  await bob.accept(await trip.invite(), { as: 'trip', bring: true });
   expect(await history(trip, ({ length }) => length > 0)).toEqual(['Bob: oat milk']);
 });
 

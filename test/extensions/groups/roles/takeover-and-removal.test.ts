@@ -61,7 +61,7 @@ describe.each([2, 3])('a removed member who takes over a group that began in pro
     const world = version === 2 ? new Timed(2) : new Timed();
     const [ann, cat] = await (version === 2 ? world.group('Ann', 'Cat') : rankedGroup(world, 'Ann', 'Cat'));
     await cat.stop();
-    await done(world, ann.trip.remove(cat.id, { unfriend: false }));
+    await done(world, ann.trip.remove(cat.id));
     await ann.stop();
     await startAll(world, cat);
     if (version === 2) await done(world, cat.trip.upgrade());
@@ -150,10 +150,10 @@ describe('a former owner cannot end a takeover', () => {
     await ann.stop();
     await done(world, bob.trip.takeOver());
     await done(world, cat.trip.follow(bob.id));
-    await done(world, bob.trip.remove(ann.id, { unfriend: false }));
+    await done(world, bob.trip.remove(ann.id));
     await stopAll(bob, cat);
     await startAll(world, ann);
-    await done(world, ann.trip.remove(bob.id, { unfriend: false }));
+    await done(world, ann.trip.remove(bob.id));
     await startAll(world, bob, cat);
     for (const one of [bob, cat]) expect(rolesAt(one)).toBe('Bob: owner, Cat: member');
   });

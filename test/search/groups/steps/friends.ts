@@ -32,6 +32,8 @@ export const FRIENDS = {
     async (world, by, { whom }) => {
       const other = running(world, whom);
       if (other === undefined) return false;
+      world.model.gossip.wants(by, other);
+      world.model.gossip.wants(other, by);
       const link = await world.try(other, () => other.node!.pals.invite());
       if (link.is !== 'done' || by.node === undefined) return undefined;
       await world.meet(by, other, () => world.try(by, () => by.node!.pals.redeem(link.value)));
@@ -47,6 +49,7 @@ export const FRIENDS = {
       const other = running(world, whom);
       if (other === undefined || other.node!.pals.targets().includes(by.id)) return false;
       const { pals } = other.node!;
+      world.model.gossip.wants(by, other);
       const link = await world.try(other, () => pals.invite());
       if (link.is !== 'done' || (await world.try(other, () => pals.uninvite(link.value))).is !== 'done')
         return undefined;
@@ -64,6 +67,7 @@ export const FRIENDS = {
     async (world, by, { whom }) => {
       const [other, { pals }] = [world.find(whom), by.node!];
       if (other === undefined) return false;
+      world.model.gossip.wants(by, other);
       if ((await world.try(by, () => pals.meet(other.id, ['family']))).is === 'done' && !world.model.wasCut(other))
         expectEffect(
           world,

@@ -76,6 +76,9 @@ function doubtMembership({ model }: World, device: Device, groupModel: GroupMode
   if (memory !== undefined && !isShown && model.wasCut(device, groupModel)) memory.memberSince = Infinity;
 }
 
+/** Every third device keeps its notes to itself. */
+const brings = ({ index }: Device, as: string | undefined): boolean => as !== undefined && index % 3 !== 2;
+
 /** @param before runs once the model expects the admission, and resolves with `false` if the newcomer gave up */
 export async function accept(
   world: World,
@@ -94,13 +97,14 @@ export async function accept(
   const admissions: Admission[] = [...groupModels].map((one) => ({ ...model.act(device, one), inviter }));
   for (const admission of admissions) admission.groupModel.admissions.push(admission);
   const { groups, me } = device.node!;
-  if (as !== undefined && [...groups, ...me.hidden].includes(as))
+  const bring = brings(device, as);
+  if (bring && [...groups, ...me.hidden].includes(as!))
     for (const one of groupModels) one.brought.add(`${device.person}/${as}`);
   const wasKnown = users.has(device) || model.memoriesOf(device).has(groupModel) || device.parent !== undefined;
   world.devices
     .filter(({ person }) => person === device.person)
     .forEach((one) => doubtMembership(world, one, groupModel));
-  const options = { ...device.groupOptions, ...(as !== undefined && { as }) };
+  const options = { ...device.groupOptions, ...(as !== undefined && { as, bring }) };
   if (before !== undefined && !(await before(options))) return refuse(admissions);
   const outcome = await world.meet(device, hostOf(world, device, invitation), () =>
     world.try(device, () => device.node!.accept<Data>(link, options)),
@@ -224,7 +228,7 @@ export const MEMBERS = {
     (picker) =>
       picker.inGroup(() => ({ link: picker.number(), people: picker.pick([1, 1, 2, 3]), ...linkKind(picker) })),
     async (world, open, { link, people, anyMember }) => {
-      const invitation = await invite(world, open, { people, befriend: link % 2 === 0, anyMember });
+      const invitation = await invite(world, open, { people, anyMember });
       if (invitation !== undefined) world.invitations.set(link, invitation);
     },
   ),
@@ -271,19 +275,14 @@ export const MEMBERS = {
       const isWhole = target.person !== device.person && coversAll(world, open, target.person, devices);
       const [ours, theirs] = [device, target].map((one) => model.roles.settledRoleOf(open, one.person));
       const act: Act = { ...model.act(device, groupModel), isByOfficer: isOfficer(ours) };
-      const [{ pals }, unfriend] = [device.node!, target.person !== device.person && target.index % 2 === 0];
       if (revoke) groupModel.revoked.add(target.person);
       let isExcused = revoke === true;
       const events = open.handle.events$.subscribe(({ name, keepers }) => {
         if (name === 'unheard' && keepers !== undefined) isExcused = true;
       });
-      const outcome = await world.try(device, () =>
-        group.remove(person.me ? target.id : person.id, { now, unfriend, revoke }),
-      );
+      const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now, revoke }));
       events.unsubscribe();
       if (outcome.is === 'done') noteCut(world, devices, isExcused);
-      if (outcome.is === 'done' && unfriend)
-        expectEffect(world, device, 'unfriend', () => !pals.targets().includes(target.id));
       expectRightToRemove(world, open, target, person.me ? [] : [ours, theirs], outcome);
       if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
         return undefined;

@@ -136,6 +136,8 @@ export const WAITING = {
     async (world, device, { whom, ...absence }) => {
       const inviter = running(world, whom);
       if (inviter === undefined || !areSound(device, inviter)) return false;
+      world.model.gossip.wants(device, inviter);
+      world.model.gossip.wants(inviter, device);
       const made = await world.try(inviter, () => inviter.node!.pals.invite());
       if (made.is !== 'done') return undefined;
       const link = made.value;

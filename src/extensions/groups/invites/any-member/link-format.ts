@@ -24,6 +24,7 @@ export interface GroupPart {
   readonly places: number;
   /** The signed grant of the first link key, for members who have not synchronised with the inviter since. */
   readonly grant: Uint8Array;
+  /** `false` if the link also offers its maker's friendship. */
   readonly isGuest: boolean;
   /** The devices to ask, each with at least one address. */
   readonly members: readonly PeerContact[];

@@ -1,7 +1,7 @@
 /**
  * The inviter's side of any-member links: makes and withdraws them, and tracks who has used them. The membership log is
  * the source of truth about a link. The node copies each use into its own table of invites, to tell the app how many
- * uses a link has left, and adds the newcomer as a pal.
+ * uses a link has left.
  */
 import { filter, firstValueFrom, merge, skipWhile } from 'rxjs';
 import { primitives } from '../../../../base/crypto/index.ts';
@@ -46,7 +46,7 @@ export class LinkIssuer {
    * Grants the link keys of a new any-member link, and saves the invite.
    * @returns the link
    */
-  async make(handle: AnyHandle, { people: maxUses = 1, device = false, befriend }: LinkOptions): Promise<string> {
+  async make(handle: AnyHandle, { people: maxUses = 1, device = false, makesFriends }: LinkOptions): Promise<string> {
     const [{ node, registry }, { name }] = [this.#port, handle];
     expect(!device, 'device', 'to be left out with `anyMember`: only you can let in a device of your own', device);
     expectCount('people', maxUses, MAX_PEOPLE);
@@ -58,13 +58,13 @@ export class LinkIssuer {
     if (saved === undefined) throw refusalOf('not-a-member', name);
     const id = idOfGroup(saved);
     const write = (grant: Uint8Array): Promise<string> => {
-      const part = { id, rules: handle.protocol.version, places: maxUses, grant, isGuest: !befriend, members };
+      const part = { id, rules: handle.protocol.version, places: maxUses, grant, isGuest: !makesFriends, members };
       return node.invites.write({ token, expiresMs, for: 'any-member', ...writeGroupPart(part) });
     };
     // Without an address this throws, before any key is granted.
     if (members.length === 0) await write(new Uint8Array(0));
     const grant = await this.#grant(handle, keys, { link: bytesOf(link), expiresMs });
-    const invite: SavedInvite = { link, expiresMs, people: maxUses, by: [], group: name, isGuest: !befriend };
+    const invite: SavedInvite = { link, expiresMs, people: maxUses, by: [], group: name, makesFriends };
     await node.invites.add({ [link]: invite });
     this.follow(handle);
     return write(grant);
@@ -196,7 +196,7 @@ export class LinkIssuer {
     }
   }
 
-  /** Befriends each user of a link once, and brings the table of invites up to date. */
+  /** Brings the table of invites up to date, and adds each user of a link with `makesFriends` once. */
   async #mirror(handle: AnyHandle): Promise<void> {
     const { invites, pals } = this.#port.node;
     const ours = (): readonly SavedInvite[] =>
@@ -204,7 +204,7 @@ export class LinkIssuer {
     const newUsers = ({ link, by }: SavedInvite): readonly PeerId[] =>
       keysOf(handle.shell.members, link!).flatMap(({ users }) => users.filter((device) => !by.includes(device)));
     const seen = new Set(ours().flatMap(newUsers));
-    const friends = ours().flatMap((invite) => (invite.isGuest === true ? [] : newUsers(invite)));
+    const friends = ours().flatMap((invite) => (invite.makesFriends === true ? newUsers(invite) : []));
     for (const device of friends) if (handle.shell.members.isIn(device)) await pals.meet(device);
     const changed = ours().flatMap((invite) => {
       const by = [...new Set([...invite.by, ...newUsers(invite).filter((device) => seen.has(device))])];

@@ -32,7 +32,7 @@ const MAX_ATTEMPTS = 16;
 type MemberAnswer = InvitedTo & Partial<Record<keyof AdmissionTerms | keyof Admitted, unknown>>;
 
 /** A member's answer that admits this device, with that member. `reign` has not been validated. */
-type Entered = Pick<Admitted, 'welcome' | 'isUser'> & { readonly member: PeerContact; readonly reign: unknown };
+type Entered = Pick<Admitted, 'welcome'> & { readonly member: PeerContact; readonly reign: unknown };
 
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   withdrawn: ['HEARSAY_BAD_INVITE', 'This invite was taken back, or two people have used it. Ask for a new one.'],
@@ -93,11 +93,9 @@ export class LinkRedeemer implements JoinRoute {
 
   async welcome(): Promise<GroupWelcome> {
     const { inviter } = this.#invite;
-    const { welcome, isUser, member, reign } = await this.#atAnyMember((one) => this.#enterAt(one));
+    const { welcome, member, reign } = await this.#atAnyMember((one) => this.#enterAt(one));
     const invitedBy = this.#part.members.find(({ id }) => id === inviter && id !== member.id);
     this.asHost = { guestOf: member, ...(invitedBy !== undefined && { invitedBy }), ...(isReign(reign) && { reign }) };
-    // The inviter adds this node as a pal when it receives the admission.
-    if (isUser && !this.#part.isGuest) await this.#port.node.pals.meet(inviter);
     return welcome;
   }
 
@@ -118,11 +116,11 @@ export class LinkRedeemer implements JoinRoute {
       redemption(context as Uint8Array, grant, { device: this.#port.node.our, ...fields }, sign);
       answer = await this.#ask(member, { key: grant.key, ...fields, signatures });
     }
-    const { welcome, isUser, reign } = answer;
+    const { welcome, reign } = answer;
     const isOurs =
       isWelcome(welcome) && welcome.purpose === undefined && !isBelow(welcome, Math.max(this.#part.rules, PROTOCOL_V2));
     if (!isOurs || idOfGroup(welcome) !== this.groupId) throw refusalError('failed');
-    return { welcome: { ...welcome, person: this.#port.node.our }, isUser: isUser === true, member, reign };
+    return { welcome: { ...welcome, person: this.#port.node.our }, member, reign };
   }
 
   /**

@@ -82,12 +82,12 @@ describe('opening a link', () => {
     ]);
   });
 
-  test('a private group comes along only with `as`', async () => {
+  test('a private group comes along only with `bring`', async () => {
     const { family, ann, link } = await sent();
     const bob = await (await family.storage()).open();
     await bob.say('mine');
     await expect(bob.accept(link)).rejects.toEqual(code('GROUP_EXISTS'));
-    await (await bob.accept(link, { as: 'board' })).leave();
+    await (await bob.accept(link, { as: 'board', bring: true })).leave();
     await ann.visit();
     expect(ann.texts).toEqual(['milk', 'mine']);
   });

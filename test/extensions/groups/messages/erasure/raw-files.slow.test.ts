@@ -115,7 +115,7 @@ test('a text that came along from a private group leaves that group, too', async
   const [ann, bob] = [await devices.start('ann'), await devices.start('bob')];
   const [hers, his] = [await ann.group('trip'), await bob.group('trip')];
   await his.send(text);
-  await bob.accept(await hers.invite(), { as: 'trip' });
+  await bob.accept(await hers.invite(), { as: 'trip', bring: true });
   await shows(hers, text);
   await his.takeBack(his.history[0]!.id);
   await shows(hers);
@@ -133,7 +133,7 @@ test('a merge deletes the files that only an earlier version of a message had', 
   await his.edit(his.history[0]!.id, 'no photos');
   await his.send(others[0]);
   openDoc(his).getArray('album').push([others[1]]);
-  await bob.accept(await hers.invite(), { as: 'trip' });
+  await bob.accept(await hers.invite(), { as: 'trip', bring: true });
   await next(hers.history$, ({ length }) => length === 2);
   await his.takeBack(his.history[0]!.id);
   await expect(his.send(dropped)).rejects.toMatchObject({ code: 'HEARSAY_BAD_DATA' });
@@ -153,7 +153,7 @@ test('a take-back deletes the file of a merged message that still waits to be sa
   const { sendPending: sendPendingCopies } = Joining.prototype;
   Joining.prototype.sendPending = () => Promise.resolve();
   try {
-    await bob.accept(await hers.invite(), { as: 'trip' });
+    await bob.accept(await hers.invite(), { as: 'trip', bring: true });
     await his.takeBack(his.history[0]!.id);
   } finally {
     Joining.prototype.sendPending = sendPendingCopies;
