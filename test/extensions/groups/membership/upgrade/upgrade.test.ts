@@ -388,6 +388,8 @@ test('a newcomer is not told that a former member who joins again has missed the
 test('a newcomer is not told of a member whose message arrived after the upgrade, but whose profile did not', async () => {
   const world = new Timed(2);
   const [ann, bob] = await world.group('Ann', 'Bob');
+  // Friends subscribe to each other in the new topic at once.
+  await ann.meet(bob);
   const upgraded = bob.trip.upgrade();
   while (ann.trip.protocolVersion < 3) await world.settle(10);
   await world.until(ann.trip.send('one'));
