@@ -5,7 +5,7 @@ import { hashOf } from '../../scripts/freeze/views.ts';
 import { relay, type FrozenRelay } from '../../scripts/freeze/relays.ts';
 import { KEEPER_STORE_LIMITS } from '../../src/extensions/keepers/server/keeper-agent.ts';
 import { keeperDisk } from '../../src/extensions/keepers/server/keeper-database-adapter.ts';
-import { KeeperStores, type KeeperOutcome } from '../../src/extensions/keepers/server/keeper-stores.ts';
+import { KeeperStores } from '../../src/extensions/keepers/server/keeper-stores.ts';
 import { registered, withoutRoom, type Registered } from '../../src/extensions/keepers/server/open/push/push-rules.ts';
 import { convertRecords } from '../../src/extensions/keepers/server/open/convert-records.ts';
 import type { StoredMailboxItem } from '../../src/extensions/keepers/server/mailboxes.ts';
@@ -65,26 +65,17 @@ test('a full relay keeps a registration of 0.8 that has all its blocks, and ends
   expect(withoutRoom(was, { ...moved, blocked: 'ffffffffff', unheard: '' })).toBeUndefined();
 });
 
-test("a friend's keeper evicts the files that 0.2 has stored in the order of their uploads", async () => {
+test("a friend's keeper that is full serves all files that 0.2 has stored", async () => {
   const { nodes, expected } = openFixture<readonly number[]>('0.2', 'kept-files');
   const { store, close } = await openEmbedded({ dir: join(nodes.folder, 'kim') });
   const records = await keeperDisk(store).load().finally(close);
   const files = records.filter(({ key }) => key.startsWith('item/') && key.split('/')[2] === FILE_CHAIN);
   const { count } = new KeeperStores(KEEPER_STORE_LIMITS, records);
   const stores = new KeeperStores({ ...KEEPER_STORE_LIMITS, maxStores: count }, records);
-  const evicted = files.flatMap((_, at) => {
-    const put = {
-      shelf: `${at}`,
-      chain: 'c',
-      after: '',
-      item: Uint8Array.of(1),
-      summary: new Uint8Array(0),
-      mark: 'm',
-      whole: 0,
-    };
-    const { changes } = stores.put(`${at}` as PeerId, () => true, put, 'tip', 0) as KeeperOutcome;
-    return files.filter((file) => changes.some(({ key }) => key === file.key));
-  });
+  const [item, summary] = [Uint8Array.of(1), new Uint8Array(0)];
+  const put = { shelf: 'new', chain: 'c', after: '', item, summary, mark: 'm', whole: 0 };
+  expect(stores.put('Ann' as PeerId, () => true, put, 'tip', 0)).toBe('full');
+  const served = files.filter(({ key }) => stores.after(key.split('/')[1]!, FILE_CHAIN, 0).length > 0);
   // Encryption adds a few bytes to each.
-  expect(evicted.map(({ bytes }) => bytes - (bytes % 1_000))).toEqual(expected);
+  expect(served.map(({ bytes }) => bytes - (bytes % 1_000)).sort()).toEqual(expected.toSorted());
 });

@@ -1,12 +1,11 @@
 /**
- * A keeper's index of the encrypted stores of its friends' groups, with their quotas, eviction and expiry. A store
+ * A keeper's index of the encrypted stores of its friends' groups, with their quota and expiry. A store
  * holds chains of items that the keeper cannot read, and is called a shelf on the wire and on disk. Sans-I/O.
  *
  * A store's id is a capability that only members know. But only friends of the keeper can create a store, and it counts
  * against their share of the quota.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { maxBy, ofLargestOwner } from '../../../base/util/fair-eviction.ts';
 import {
   advanced,
   firstToRead,
@@ -14,6 +13,7 @@ import {
   isNewUse,
   newChain,
   refusalOfPut,
+  RESERVE_SHARE,
   stateOfChain,
   withoutClaim,
   type ChainPosition,
@@ -21,12 +21,9 @@ import {
 import { FILE_CHAIN, type Put, type KeeperStoreState } from '../wire.ts';
 
 export interface KeeperStoreLimits {
-  /** The quota of all stores. Past it, the person who uses most loses the oldest files, then the oldest messages. */
+  /** The quota of all stores. Past it, uploads are refused. */
   readonly maxBytes: number;
-  /**
-   * The most stores. Past it, the friend with the most loses the oldest file. If no file or empty store can be evicted,
-   * a new store is refused.
-   */
+  /** The most stores. Past it, a new one is refused. */
   readonly maxStores: number;
   /** The most chains in one store. */
   readonly maxChains: number;
@@ -81,6 +78,8 @@ export type SavedChain = readonly [last: number, tip: string, mark: string, whol
 export const KEPT = 'hearsay/kept';
 /** Charged for each store, chain and item beside its content, for RAM and disk. */
 const OVERHEAD_BYTES = 128;
+/** Files leave the rest of the bytes and of the stores to messages (our choice). */
+const FILE_SHARE = 3 / 4;
 /** The most items and bytes in the answer to one read (our choice: about a tenth of a second). */
 const MAX_READ = 4_096;
 const MAX_READ_BYTES: number = 2 ** 20;
@@ -217,13 +216,12 @@ export class KeeperStores {
     const before = known?.chains.get(put.chain);
     const refusal = this.#refusalOf(known, put);
     if (refusal !== undefined) return refusal;
+    if (!this.#hasRoom(known, put)) return 'full';
     this.#changes = [...this.use(put.shelf, nowMs)];
-    if (known === undefined && this.#stores.size >= this.#limits.maxStores && !this.#freeStore()) return 'full';
     const store = known ?? this.#add(put.shelf, [by, nowMs, false]);
     if (known === undefined) this.#changes.push(saved(store));
     else if (store.by !== by) this.#give(store, by);
     this.#write(store, before ?? this.#begin(store, put.chain, newChain(src, nowMs)), put, tip, nowMs);
-    while (this.#bytes > this.#limits.maxBytes) this.#makeRoom();
     return { changes: this.#changes, updates: this.#takeUpdates() };
   }
 
@@ -314,43 +312,17 @@ export class KeeperStores {
     this.#changed.set(chain, store);
   }
 
-  /**
-   * Evicts from the friend who uses most, and there from the person who uploaded most: the oldest file, or else the
-   * oldest item of the largest chain. Closed stores come first, since their items are older.
-   */
-  #makeRoom(): void {
-    const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;
-    const stores = [...this.#stores.values()].filter(({ by }) => this.#personOf(by) === most);
-    const all = stores.flatMap((store) => [...store.chains.values()].map((chain) => ({ store, chain })));
-    if (all.length === 0) return this.#remove(stores[0]!);
-    const chains = ofLargestOwner(
-      all,
-      ({ chain }) => this.#personOf(chain.by),
-      ({ chain }) => this.#bytesOf(chain),
-    );
-    const file = oldestFile(chains.map(({ store }) => store));
-    if (file !== undefined) return this.#dropFile(file);
-    const closed = chains.filter(({ store }) => store.isClosed);
-    const { store, chain } = maxBy(closed.length > 0 ? closed : chains, (one) => this.#bytesOf(one.chain))!;
-    const [oldest] = chain.items.keys();
-    if (oldest === undefined) this.#end(store, chain);
-    else this.#drop(store, chain, oldest);
-  }
-
-  /** Evicts a whole file. Its store stays, empty and closed, so that the member does not upload it again. */
-  #dropFile(store: KeeperStore): void {
-    this.#end(store, store.chains.get(FILE_CHAIN)!);
-    store.isClosed = true;
-    this.#changes.push(saved(store));
-  }
-
-  /** Deletes an empty store or a file's, so that small files cannot crowd out groups. Returns whether it did. */
-  #freeStore(): boolean {
-    const all = [...this.#stores.values()];
-    const most = ofLargestOwner(all, ({ by }) => this.#personOf(by));
-    const store = all.find(({ chains }) => chains.size === 0) ?? oldestFile(most);
-    if (store !== undefined) this.#remove(store);
-    return store !== undefined;
+  /** A writer takes an answer for a confirmation, and may then have no other copy. So nothing makes way. */
+  #hasRoom(store: KeeperStore | undefined, { chain: name, item, summary }: Put): boolean {
+    const chain = store?.chains.get(name);
+    const records = [store === undefined, chain === undefined, item.length > 0].filter(Boolean).length;
+    const summaryGrowth = summary.length > 0 ? summary.length - (chain?.summaryBytes ?? 0) : 0;
+    const growth = records * OVERHEAD_BYTES + item.length + summaryGrowth;
+    const isMinor = [...(store?.chains.values() ?? [])].some(({ itemBytes }) => itemBytes > (chain?.itemBytes ?? 0));
+    const share = name === FILE_CHAIN ? FILE_SHARE : isMinor ? 1 + RESERVE_SHARE : 1;
+    const maxStores = Math.ceil(Math.min(share, 1) * this.#limits.maxStores);
+    const hasStore = store !== undefined || this.#stores.size < maxStores;
+    return hasStore && (growth <= 0 || this.#bytes + growth <= share * this.#limits.maxBytes);
   }
 
   #sharesOfPeople(): ReadonlyMap<string, number> {
@@ -452,13 +424,6 @@ function savedChain({ id }: KeeperStore, { name, last, tip, mark, whole, wholeMs
 
 export function positionIn([last, tip, mark, whole, wholeMs, by]: SavedChain): ChainPosition {
   return { by, last, tip, mark, whole, wholeMs };
-}
-
-/** The store of the earliest file. Those saved by release 0.2 have no upload time, and go by their last use. */
-function oldestFile(stores: readonly KeeperStore[]): KeeperStore | undefined {
-  const sinceMs = ({ chains }: KeeperStore): number => chains.get(FILE_CHAIN)!.wholeMs;
-  const files = stores.filter(({ chains }) => chains.has(FILE_CHAIN));
-  return files.sort((a, b) => sinceMs(a) - sinceMs(b) || a.usedMs - b.usedMs)[0];
 }
 
 function statesOf(chains: Iterable<Chain>): KeeperStoreState['chains'] {

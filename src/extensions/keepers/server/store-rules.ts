@@ -7,6 +7,8 @@ export const DAY_MS: number = 24 * 60 * 60 * 1000;
 export const MAX_CHAINS = 512;
 /** How long items outlive their snapshot, so that a just-removed member cannot destroy unread ones. */
 export const REPLACED_MS: number = DAY_MS;
+/** The share of a quota by which minor chains may exceed it, so that a full group can still admit and remove. */
+export const RESERVE_SHARE: number = 1 / 16;
 /** The time of a snapshot that is still to come. JSON has no `Infinity`. */
 const NOT_YET_MS: number = Number.MAX_SAFE_INTEGER;
 

@@ -200,31 +200,29 @@ test('a store goes that nobody has used for a month, also from the disk', async 
   expect((await store.readAgent('hearsay/kept'))?.saved).toEqual(new Map());
 });
 
-test('past the quota, the largest chain loses its oldest items, and its readers learn that', async () => {
+test('past the quota, an upload is refused, and the chain keeps its oldest items, also after a restart', async () => {
   const dir = await tempDir();
   const limits = { maxBytes: 100_000 };
   const { keeper, store } = await Keeper.open(dir, limits);
-  await keeper.poke('put', put(1, { chain: 'a'.repeat(16) }));
-  for (let number = 1; number <= 30; number += 1) await keeper.poke('put', put(number));
+  let taken = 0;
+  while ((await keeper.poke('put', put(taken + 1))) === undefined && taken < 30) taken += 1;
+  expect(await keeper.poke('put', put(taken + 1))).toBe('full');
   const { bytes } = keeper.kept as { bytes: number };
   expect(bytes).toBeLessThanOrEqual(100_000);
   expect(bytes).toBeGreaterThan(60_000);
-  expect((await keeper.chain())![4]).toBe(true);
-  expect((await keeper.chain(STORE, 'a'.repeat(16)))![4]).toBe(false);
+  expect((await keeper.chain())![4]).toBe(false);
   const found = await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`);
-  expect(found.at(-2)).toEqual(itemNumber(30));
+  expect([found[0], found.at(-2)]).toEqual([itemNumber(1), itemNumber(taken)]);
   await store.close();
   const again = await Keeper.open(dir, limits);
   expect(again.keeper.kept).toEqual(keeper.kept);
   expect(await again.keeper.chain()).toEqual(await keeper.chain());
 });
 
-test('a member who fills a store loses the oldest items, and the others keep theirs', async () => {
+test('a member who fills a store pushes out no items of the others', async () => {
   const { keeper } = await Keeper.open(await tempDir(), { maxBytes: 300_000 });
-  await keeper.poke('put', put(1));
-  for (let number = 2; number <= 10; number += 1) await keeper.poke('put', put(number));
+  for (let number = 1; number <= 10; number += 1) await keeper.poke('put', put(number));
   const { length } = await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`);
-  // Each of hers is smaller than that chain.
   for (let i = 10; i < 60; i += 1) await keeper.poke('put', put(1, { chain: `${i}`.repeat(8) }), STRANGER);
   expect((keeper.kept as { bytes: number }).bytes).toBeGreaterThan(250_000);
   expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`)).toHaveLength(length);

@@ -1,4 +1,4 @@
-/** Whose share of a keeper's room a group takes up, and who loses something when it is full. */
+/** Whose share of a keeper's room a group takes up, and what it refuses when it is full. */
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { KEEPER_STORE_LIMITS } from '../../../../src/extensions/keepers/server/keeper-agent.ts';
@@ -10,22 +10,13 @@ import {
 } from '../../../../src/extensions/keepers/server/keeper-stores.ts';
 import { FILE_CHAIN } from '../../../../src/extensions/keepers/wire.ts';
 
-test('all devices of a person have one share of the quota', () => {
-  const stores = new KeeperStores({ ...KEEPER_STORE_LIMITS, maxBytes: 12_000 }, [], (device) =>
-    device.replace(/'.*/, ''),
-  );
-  const put = (by: string, item: string, after: string, bytes: number): void => {
-    const given = { shelf: by, chain: 'log', after, item: new Uint8Array(bytes), summary: new Uint8Array(0), mark: '' };
-    expect(typeof stores.put(by as PeerId, () => true, { ...given, whole: 0 }, item, 0)).toBe('object');
-  };
-  put("Ann's phone", '1', '', 3_000);
-  put("Ann's laptop", '1', '', 3_000);
-  put('Bob', '1', '', 2_000);
+test('all devices of a person count as one friend', () => {
+  const stores = new KeeperStores(KEEPER_STORE_LIMITS, [], (device) => device.replace(/'.*/, ''));
+  for (const by of ["Ann's phone", "Ann's laptop", 'Bob']) {
+    const given = { shelf: by, chain: 'log', after: '', item: new Uint8Array(9), summary: new Uint8Array(0), mark: '' };
+    stores.put(by as PeerId, () => true, { ...given, whole: 0 }, '1', 0);
+  }
   expect(stores.friends).toBe(2);
-  put('Bob', '2', '1', 2_500);
-  put('Bob', '3', '2', 500);
-  const left = (by: string): readonly number[] => stores.after(by, 'log', 0);
-  expect([left('Bob'), left("Ann's phone").length + left("Ann's laptop").length]).toEqual([[1, 2, 3], 1]);
 });
 
 test('if the keeper drops the friend who began a store, another friend takes it over, and a stranger cannot', () => {
@@ -83,8 +74,12 @@ class Filling {
     this.stores = new KeeperStores(this.#limits);
   }
 
-  put(by: string, storeId: string, bytes: number): string | undefined {
-    const chain = storeId.endsWith('.jpg') ? FILE_CHAIN : 'log';
+  put(
+    by: string,
+    storeId: string,
+    bytes: number,
+    chain = storeId.endsWith('.jpg') ? FILE_CHAIN : 'log',
+  ): string | undefined {
     const after = this.stores.state(storeId).chains[chain]?.[1] ?? '';
     const put = {
       shelf: storeId,
@@ -114,38 +109,32 @@ class Filling {
   }
 }
 
-test('a full keeper drops the oldest files of the person who uses most, not the largest, and no message', () => {
+test('a full keeper refuses, keeps all that it has confirmed, and takes uploads again once it has room', () => {
   const keeper = new Filling({ maxBytes: 100_000 });
-  keeper.put('Bob', 'bob.jpg', 10_000);
-  keeper.put('Ann', 'trip', 30_000);
-  for (const name of ['1.jpg', '2.jpg', '3.jpg', '4.jpg']) keeper.put('Ann', name, 10_000);
-  keeper.restart();
-  keeper.put('Ann', 'new.jpg', 32_000);
-  const left = keeper.left('bob.jpg', 'trip', '1.jpg', '2.jpg', '3.jpg', '4.jpg', 'new.jpg');
-  expect(left).toEqual(['bob.jpg', 'trip', '3.jpg', '4.jpg', 'new.jpg']);
-});
-
-test('a file that has no room beside the messages goes whole, and its writer learns that', () => {
-  const keeper = new Filling({ maxBytes: 50_000 });
-  keeper.put('Ann', 'trip', 30_000);
-  expect([1, 2, 3].map(() => keeper.put('Ann', 'a.jpg', 12_000))).toEqual([undefined, undefined, 'closed']);
-  expect(keeper.left('trip', 'a.jpg')).toEqual(['trip']);
-  expect(keeper.stores.state('a.jpg')).toEqual({ isClosed: true, chains: {} });
-});
-
-test('without files, the messages from before a new secret go first', () => {
-  const keeper = new Filling({ maxBytes: 50_000 });
-  keeper.put('Ann', 'old', 15_000);
+  keeper.put('Ann', 'a.jpg', 20_000);
+  keeper.put('Ann', 'old', 30_000);
   keeper.stores.close('old');
-  for (const bytes of [20_000, 20_000]) keeper.put('Ann', 'new', bytes);
-  expect([keeper.left('old'), keeper.stores.after('new', 'log', 0)]).toEqual([[], [1, 2]]);
+  keeper.put('Ann', 'trip', 40_000);
+  keeper.restart();
+  const { bytes } = keeper.stores;
+  expect([keeper.put('Ann', 'trip', 15_000), keeper.put('Bob', 'home', 15_000)]).toEqual(['full', 'full']);
+  expect([keeper.left('a.jpg', 'old', 'trip'), keeper.stores.bytes]).toEqual([['a.jpg', 'old', 'trip'], bytes]);
+  keeper.stores.release('Ann' as PeerId, 'a.jpg');
+  expect(keeper.put('Bob', 'home', 15_000)).toBeUndefined();
 });
 
-test('small files give up their stores for those of groups, and groups for nothing', () => {
-  const keeper = new Filling({ maxStores: 3 });
-  for (const name of ['1.jpg', '2.jpg', 'trip', 'home']) expect(keeper.put('Ann', name, 9)).toBeUndefined();
-  expect(keeper.left('1.jpg', '2.jpg', 'trip', 'home')).toEqual(['2.jpg', 'trip', 'home']);
-  expect([keeper.put('Ann', 'club', 9), keeper.put('Ann', '3.jpg', 9)]).toEqual([undefined, 'full']);
+test('files leave a quarter of the bytes and of the stores to messages', () => {
+  const [small, few] = [new Filling({ maxBytes: 100_000 }), new Filling({ maxStores: 4 })];
+  const bySize = [small.put('Ann', '1.jpg', 70_000), small.put('Ann', '2.jpg', 9_000), small.put('Ann', 'trip', 9_000)];
+  expect(bySize).toEqual([undefined, 'full', undefined]);
+  const byCount = ['1.jpg', '2.jpg', '3.jpg', '4.jpg', 'trip', 'home'].map((name) => few.put('Ann', name, 9));
+  expect(byCount).toEqual([undefined, undefined, undefined, 'full', undefined, 'full']);
+});
+
+test('a group whose messages fill the keeper can still admit and remove', () => {
+  const keeper = new Filling({ maxBytes: 100_000 });
+  keeper.put('Ann', 'trip', 99_000);
+  expect([keeper.put('Ann', 'trip', 2_000), keeper.put('Ann', 'trip', 2_000, 'roll')]).toEqual(['full', undefined]);
 });
 
 test('only the person who put a file there can delete it, and nobody can delete the store of a group', () => {

@@ -185,7 +185,8 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
   'It is a share or a multiple of a bound that is drawn, and shrinks with it.': [
     'agent-rumors CHECKPOINT_SHARE',
     'closed-logs CLOSED_SHARE',
-    'evictions MAX_QUOTAS RESERVE_SHARE FILE_SHARE LARGE_SHARE',
+    'evictions MAX_QUOTAS FILE_SHARE LARGE_SHARE',
+    'store-rules RESERVE_SHARE',
     'room CROWDING_SHARE UNREAD_SHARE',
     'rumor-log RETAINED_SHARE',
     'stranger-share STRANGER_SHARE',

@@ -3,6 +3,7 @@
  * upload fit. Sans-I/O.
  */
 import { FILE_CHAIN } from '../../wire.ts';
+import { RESERVE_SHARE } from '../store-rules.ts';
 import type { OpenKeeperOptions } from './options.ts';
 import { sum, type StoreHead } from './records.ts';
 
@@ -41,8 +42,6 @@ export interface Room {
 }
 
 export const NO_HOLDINGS: Holdings = { staleFiles: [], closed: [], continued: [], heldBytes: 0, openSizes: [] };
-/** The share of a quota by which minor chains may exceed it, so that a full group can still admit and remove. */
-const RESERVE_SHARE = 1 / 16;
 /** Files leave half of a quota to messages. */
 const FILE_SHARE = 0.5;
 const SHARES = { file: FILE_SHARE, main: 1, minor: 1 + RESERVE_SHARE };
