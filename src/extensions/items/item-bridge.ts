@@ -80,7 +80,7 @@ export class ItemBridge implements ItemHooks {
     this.#parts.guard.run(() => this.#take(id, carried, hops, bowl));
   }
 
-  #take(id: RumorId, carried: Carried, hops: number, { src, our }: Bowl): void {
+  #take(id: RumorId, carried: Carried, hops: number, { src, our }: Pick<Bowl, 'src' | 'our'>): void {
     const { core } = this.#parts;
     const { gossip } = core.context;
     const { parsed, epoch, told, hopsFrom, stays } = carried as CarriedItem;
@@ -156,7 +156,7 @@ export class ItemBridge implements ItemHooks {
       case 'RumorPoked':
         return this.#onPassed(input.body, input.from);
       case 'RumorHeard':
-        return input.verdict.type === 'unknown' ? this.#onUnknown(input) : undefined;
+        return input.verdict.type === 'unknown' ? this.#onUnknown(input) : this.#onKnown(input);
       default:
         return undefined;
     }
@@ -208,6 +208,13 @@ export class ItemBridge implements ItemHooks {
     // A newer head must not be sent on before its version is published.
     if (entry === undefined) store.noteForwarded(head, { from, reach: 1, epoch: audience.epoch });
     else if (entry.via === undefined) context.entries.patch(head.address, { via: context.viaOf(from) });
+  }
+
+  /** The seen-set outlasts an eviction, so the gossip core takes a version that returns for a duplicate. */
+  #onKnown({ id, body: { shown }, from, hops, had }: Extract<Input<Body>, { type: 'RumorHeard' }>): void {
+    const { room, context } = this.#parts.core;
+    if (had === true && shown.carried !== undefined && room.isWanted(shown.address ?? ''))
+      this.#take(id, shown.carried, hops, { src: from, our: context.setup.our });
   }
 
   /** A later version of the app may have further keyed marks, whose versions this one forwards unread. */

@@ -21,6 +21,7 @@ import {
 import { primitives } from '../../base/crypto/index.ts';
 import { isPromise, isStream, listOf } from '../../base/effect-guards.ts';
 import { HeadedStream } from '../../base/headed-stream.ts';
+import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../base/limits.ts';
 import type { Copies, OffersNews, OffersView } from '../../base/tracked-offers.ts';
 import { hostOf } from '../../base/wrapper-host.ts';
@@ -252,7 +253,7 @@ export class ItemRun implements WrappedRun {
   }
 }
 
-function offersView({ offers, conversations, context, backupFeed }: ItemCore): OffersView {
+function offersView({ offers, conversations, context, backupFeed, room }: ItemCore): OffersView {
   return {
     backupSource: backupFeed,
     get isRecovering() {
@@ -263,6 +264,8 @@ function offersView({ offers, conversations, context, backupFeed }: ItemCore): O
     },
     routeOf: (id) => offers.routeOf(id),
     isItem: (id) => offers.isItem(id),
+    isWanted: (bytes, idAt) =>
+      room.hasEvicted && room.isWanted(offers.addressOf(readHex(bytes, idAt, HALF_ID_BYTES)) ?? ''),
     isOwn: (id) => offers.isOwn(id),
     endsVersion(data) {
       const head = parseHead(data);

@@ -11,6 +11,8 @@ export const MAX_BARE_ENTRIES = 16_384;
 const CROWDING_SHARE = 1 / 2;
 /** The share of the room for the versions that one friend has brought, and that the schema refuses (our choice). */
 const UNREAD_SHARE = 1 / 4;
+/** The share of the room that must be free for an item that an earlier run has evicted, whose size is unknown. */
+const RETURN_SHARE = 1 / 64;
 const OWN = 'own';
 
 export class Room {
@@ -20,6 +22,9 @@ export class Room {
   readonly #far = new Shares();
   readonly #unread = new Shares();
   readonly #bare = new Shares();
+  /** The bytes of the items that this run has stored, and that are current. */
+  readonly #sizes = new Map<string, number>();
+  readonly #evicted = new Set<string>();
 
   constructor(context: ItemContext) {
     this.#context = context;
@@ -29,6 +34,17 @@ export class Room {
 
   get ownBytes(): number {
     return this.#own.total;
+  }
+
+  get hasEvicted(): boolean {
+    return this.#evicted.size > 0;
+  }
+
+  /** Whether an item was evicted, and would fit now. */
+  isWanted(address: string): boolean {
+    const { maxBytes } = this.#context.setup;
+    const used = this.ownBytes + this.#near.total + this.#far.total + this.#unread.total;
+    return this.#evicted.has(address) && used + (this.#sizes.get(address) ?? RETURN_SHARE * maxBytes) <= maxBytes;
   }
 
   /** The address of the next item to evict; `undefined` if all fit, or all are the user's own. */
@@ -70,6 +86,17 @@ export class Room {
     for (const one of [this.#own, this.#near, this.#far, this.#unread])
       one.set(address, one === tier ? author : undefined, (body?.length ?? 0) + ENTRY_BYTES, publishedMs);
     this.#accountBare(address, body === undefined && !isOwn ? entry : undefined);
+    this.#accountEvicted(address, isOwn ? undefined : entry, body);
+  }
+
+  /** A version that the schema refuses has a smaller bound, and would be evicted again at once. */
+  #accountEvicted(address: string, entry: Entry | undefined, body: Uint8Array | undefined): void {
+    const current = entry?.isRemoved === true ? undefined : entry?.current;
+    const isCurrent = current !== undefined && current.replacedAt === undefined && current.isUnread !== true;
+    if (!isCurrent) this.#sizes.delete(address);
+    else if (body !== undefined) this.#sizes.set(address, body.length + ENTRY_BYTES);
+    if (isCurrent && body === undefined) this.#evicted.add(address);
+    else this.#evicted.delete(address);
   }
 
   /** A withdrawal's version is no time, but its end lies one life after it. */
