@@ -24,6 +24,8 @@ export interface Trust {
   isRestored?(peer: PeerId): boolean;
   /** @internal Set on a device from a backup. */
   restore?(): RestoreKind | undefined;
+  /** @internal Whether this trust may be as old as a backup. The user's apps that gossip are then offline. */
+  isUnconfirmed?(): boolean;
   /** @internal When the user last unblocked this device, or else anybody, in ms. It rises with each unblock. */
   unblocked?(peer?: PeerId): number | undefined;
   /** @internal Whether this peer has added another of the user's devices, and has not told this one otherwise. */

@@ -22,6 +22,7 @@ import type { AppStart, OpenedOutbox, CorePort, ExtensionsPart } from '../node/r
 import type { PalsEvent } from '../pals/core/types.ts';
 import type { SavedInvite, Verdict } from '../pals/invite-table.ts';
 import type { Invites } from '../pals/invites.ts';
+import { PALS } from '../pals/messages.ts';
 import type { BlockChange, PalsApi } from '../pals/pals-api.ts';
 import { topicOf } from '../runtime/host/broadcast-registry.ts';
 import { dataIn } from '../marks/payload-cbor-codec.ts';
@@ -108,6 +109,8 @@ export class NodeExtensions implements ExtensionsPart {
       trustChanged: () => host.trustChanged(),
       suspendApps: () => host.suspend([...this.core.apps.values()].flatMap((app) => (app.isOfUser ? app.name : []))),
       hold: (app, read) => host.hold(app, read),
+      appsSettled: () => new Promise((resolve) => host.barrier(resolve)),
+      palsSettled: () => new Promise((resolve) => host.after(PALS, resolve)),
     });
     await this.me.start();
     const { manager } = this;
@@ -215,6 +218,10 @@ export class NodeExtensions implements ExtensionsPart {
 
   isRemoved(peer: PeerId): boolean {
     return this.me?.isRemoved(peer) === true;
+  }
+
+  get isUnconfirmed(): boolean {
+    return this.me?.isUnconfirmed === true;
   }
 
   get isCutOff(): boolean {

@@ -321,7 +321,13 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
   ],
   'node.me': async ({ node, bob }) => [
     node.me,
-    { backup: [], link: [options({ confirm: callback })], remove: [required(bob), openOptions({})], revoke: [name] },
+    {
+      backup: [openOptions({})],
+      confirmRestore: [],
+      link: [options({ confirm: callback })],
+      remove: [required(bob), openOptions({})],
+      revoke: [name],
+    },
   ],
   'a seen-set': async ({ node }) => [node.seen('notes'), { replay: [], restore: [required(EMPTY)] }],
   'an app': async ({ node }) => [

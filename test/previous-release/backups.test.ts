@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../src/index.ts';
 import { next } from '../support/nodes.ts';
 import { chatOf, hasPhoto, linesIn, namesIn, sendPhoto, textOf, type Post } from './apps.ts';
-import { BOTH_ROLES, MixedNetwork, printed } from './mixed-network.ts';
+import { BOTH_ROLES, MixedNetwork, printed, today } from './mixed-network.ts';
 
 const PEST = 'ab'.repeat(32) as PeerId;
 
@@ -36,6 +36,7 @@ describe.each(BOTH_ROLES)('a backup of %s, restored by the other', (_, one, othe
     expect(phone.problems.splice(0).map(({ name }) => name)).toEqual(['config-differs', 'unrecovered', 'unrecovered']);
     expect(printed.splice(0)).toHaveLength(2);
 
+    if (other === today) await phone.node.me.confirmRestore();
     const [bobsChat, back] = [await chatOf(await bob.start()), await bob.group<Post>('home')];
     await network.settle();
     await network.settle(onPhone.send('new phone'), restored.say('hello'));

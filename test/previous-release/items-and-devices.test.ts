@@ -1,7 +1,10 @@
 /** The defaults of items, devices and backups, with the previous release as the friend or the other device. */
-import { describe, expect, test } from '@jest/globals';
+import { randomBytes } from 'node:crypto';
+import { describe, expect, jest, test } from '@jest/globals';
 import * as z from 'zod';
-import { chatOf } from './apps.ts';
+import { KEEPER_STORE_LIMITS } from '../../src/extensions/keepers/server/keeper-agent.ts';
+import { KeeperStores } from '../../src/extensions/keepers/server/keeper-stores.ts';
+import { chatOf, textOf, type Post } from './apps.ts';
 import { BOTH_ROLES, MixedNetwork, printed, today, type Device } from './mixed-network.ts';
 
 const [, , previous] = BOTH_ROLES[0]!;
@@ -69,4 +72,82 @@ test("today's device keeps its label when the other overwrites it, but not past 
     'a,b,family',
   ]);
   expect(await apart(label(phone), () => laptop.node.pals.part(bob.id), label(laptop))).toEqual(['', '']);
+});
+
+test("a device from the previous release's backup is silent until that release's other device brings a block", async () => {
+  const { network, laptop, phone, bob } = await household(previous, previous);
+  const [, atBob] = [await chatOf(laptop), await chatOf(bob)];
+  const backup = await laptop.node.me.backup();
+  await network.settle(phone.node.pals.block(bob.id));
+  for (const device of [laptop, phone]) await device.stop();
+  const next = await network.device(today, 'next', { backup });
+  await network.settle((await chatOf(next)).say('my address'));
+  expect([atBob.got, takeProblems(next), printed.splice(0).length > 0]).toEqual([
+    [],
+    ['unrecovered', 'unrecovered'],
+    true,
+  ]);
+  await phone.start();
+  await network.settle();
+  expect([atBob.got, next.node.me.restored?.isConfirmed]).toEqual([[], true]);
+  await next.stop();
+  expect([takeProblems(next), printed.splice(0).length]).toEqual([['stranded'], expect.anything()]);
+});
+
+test("a backup fetches a document that only the previous release's device has", async () => {
+  const { network, laptop, phone } = await household();
+  textOf(laptop, await laptop.group<Post>('notes')).insert(0, 'thesis');
+  await network.settle();
+  const backup = await network.until(phone.node.me.backup());
+  for (const device of [laptop, phone]) await device.stop();
+  const next = await network.device(today, 'next', { backup });
+  const text = textOf(next, await next.group<Post>('notes'));
+  await network.settle();
+  expect(String(text)).toBe('thesis');
+});
+
+test('an evicted item returns from a friend on the previous release', async () => {
+  const network = new MixedNetwork();
+  const ann = await network.device(previous, 'Ann');
+  const bob = await network.device(today, 'Bob', { limits: { maxSavedBytes: 50_000 } });
+  await network.befriend(ann, bob);
+  const [anns, bobs] = [await chatOf(ann), await chatOf(bob)];
+  for (const id of 'abc') await network.settle(anns.offer(id, id.repeat(20_000)));
+  await network.settle(anns.app.withdraw('offer', 'c'));
+  expect([Object.keys(bobs.offers()), takeProblems(bob), printed.splice(0).length]).toEqual([['b'], ['evicted'], 1]);
+  await ann.stop();
+  await chatOf(await ann.start());
+  await network.settle();
+  expect(Object.keys(bobs.offers())).toEqual(['a', 'b']);
+});
+
+test("a friend's full keeper refuses a member on the previous release, and serves what it has confirmed", async () => {
+  const network = new MixedNetwork();
+  const [ann, bob] = [await network.device(previous, 'Ann'), await network.device(previous, 'Bob')];
+  const home = await ann.group('home');
+  await bob.accept(await network.until(home.invite()));
+  const put = jest.spyOn(KeeperStores.prototype, 'put');
+  const cat = await network.device(today, 'Cat', { storeForFriends: true });
+  await network.befriend(cat, ann);
+  await bob.stop();
+  const first = randomBytes(15_000).toString('hex');
+  await network.settle(home.send(first));
+  expect(home.keepers).toMatchObject([{ hasAll: true }]);
+  // Another group of Ann takes all but 10 kB.
+  const stores = put.mock.contexts.at(-1) as KeeperStores;
+  const [item, summary] = [new Uint8Array(KEEPER_STORE_LIMITS.maxBytes - stores.bytes - 10_000), new Uint8Array(0)];
+  stores.put(
+    ann.id,
+    () => true,
+    { shelf: 'other', chain: 'log', after: '', item, summary, mark: '', whole: 0 },
+    'tip',
+    0,
+  );
+  await network.settle(home.send(randomBytes(15_000).toString('hex')));
+  expect([home.keepers, stores.after('other', 'log', 0)]).toMatchObject([[{ hasAll: false, isFull: true }], [1]]);
+  await ann.stop();
+  const back = await (await bob.start()).group('home');
+  await network.settle();
+  expect([back.history.map(({ data }) => data), takeProblems(ann)]).toEqual([[first], ['keeper-refused']]);
+  printed.splice(0);
 });

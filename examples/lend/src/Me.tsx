@@ -1,6 +1,15 @@
 /** The user's backups and devices. */
 import { useEffect, useState } from 'react';
-import { aboutMe, backUp, endOlderBackups, linkDevice, removeDevice, type Device, type Newcomer } from './lend.ts';
+import {
+  aboutMe,
+  backUp,
+  confirmRestore,
+  endOlderBackups,
+  linkDevice,
+  removeDevice,
+  type Device,
+  type Newcomer,
+} from './lend.ts';
 import { SharedLink, urlOf } from './links.tsx';
 import { MoveIn } from './MoveIn.tsx';
 import { Sheet, useAction } from './parts.tsx';
@@ -26,6 +35,12 @@ export function Me({ isNew }: { isNew: boolean }) {
         <p className="notice">
           Your backup of {dayOf(me.restoredMs)} is restored. Each friend’s name returns when they next open Lend. Check
           Friends for people whom you have removed or blocked since then. If your old device is lost, remove it below.
+        </p>
+      )}
+      {me.isHeld && (
+        <p className="notice">
+          Lend sends nothing until it knows whom you have removed or blocked since your backup.{' '}
+          <button onClick={act(() => confirmRestore().then(aboutMe).then(setMe))}>I have checked my friends</button>
         </p>
       )}
       <h2>Backup</h2>

@@ -21,7 +21,7 @@ export type ControlRequest =
    * `page` returns the address of the node's web page. `backup` returns a backup with its data in base64.
    */
   | { readonly do: 'status' | 'peers' | 'nearby' | 'page' }
-  | { readonly do: 'backup' }
+  | { readonly do: 'backup'; readonly force?: true | undefined }
   /** At a relay with a store: lists the devices that use most of it, and deletes the stores that one began. */
   | { readonly do: 'owners' }
   | { readonly do: 'forget'; readonly device: string }
@@ -108,7 +108,8 @@ const people = z.number().optional();
 const target = { topic: text.nullable(), peer: text.nullable() };
 
 export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('do', [
-  z.strictObject({ do: z.enum(['status', 'peers', 'nearby', 'page', 'backup', 'owners']) }),
+  z.strictObject({ do: z.enum(['status', 'peers', 'nearby', 'page', 'owners']) }),
+  z.strictObject({ do: z.literal('backup'), force: z.literal(true).optional() }),
   z.strictObject({ do: z.literal('forget'), device: text }),
   z.strictObject({ do: z.literal('rename'), name: text }),
   z.strictObject({ do: z.literal('link'), answer: z.strictObject({ code: text, isOurs: z.boolean() }).optional() }),

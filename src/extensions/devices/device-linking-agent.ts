@@ -50,8 +50,10 @@ export interface BackupOrigin {
 export const BACKUP_READERS = 'backup-readers';
 /** The storage key of the id of the restored device that has taken the later records of its friends. */
 export const HAS_DEVICE_LISTS = 'has-device-lists';
-/** The storage key of the changes of trust that a restore has left out, or of `unknown` while no record tells them. */
+/** The storage key of the changes of trust that a restore has left out. */
 export const UNRESTORED = 'unrestored';
+/** The storage key of the flag that keeps a restored device's apps offline. Up to 0.12, a restore did not set it. */
+export const UNCONFIRMED = 'unconfirmed';
 
 /** The storage key of the friends' gestures as of the time at which this device learnt of its own removal. */
 export const AT_REMOVAL = 'at-removal';

@@ -2,10 +2,12 @@
  * The part of `node.me` that creates, joins and opens the device group, and links devices and backups to it.
  * `me-handle.ts` loads it on demand.
  */
+import { firstValueFrom, merge } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Registers } from '../../base/trust-settings-crdt.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { after } from '../groups/api/after.ts';
 import { idOfGroup, PROTOCOL_V2 } from '../groups/keys/group-credentials.ts';
 import { shortHash } from '../groups/keys/keyring.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
@@ -16,11 +18,11 @@ import { parseInvite } from '../../pals/invite-link.ts';
 import type { PauseApp } from './backup/app-state.ts';
 import type { NodeOnDisk } from './backup/backup-content.ts';
 import type { Backup } from './backup/backup.ts';
+import { fetchLacking, lackingError } from './backup/fetch-lacking.ts';
 import { DeviceLinkServer } from './device-link-server.ts';
 import { requestDeviceLink, type DeviceLinkClientPort } from './device-linking-client.ts';
 import { lastBackupMs } from './backup/last-backup-time.ts';
 import { APP_TRUST, BACKUP_READERS, IS_RESTORED, OUR_GROUP, type MeCommand } from './device-linking-agent.ts';
-import type { AnyHandle } from '../groups/lifecycle/open-group-registry.ts';
 import type { Device } from './me-types.ts';
 import { DeviceGroupReconciler, type DeviceGroupReconcilerPort } from './device-group-reconciler.ts';
 import { TrustSettingsSync } from './trust-settings-sync.ts';
@@ -34,6 +36,8 @@ export interface DevicePort {
   /** Called when another device has changed a block or a config, or when the warnings have changed. */
   trustChanged(): void;
   readonly hold: PauseApp;
+  /** Resolves once the apps have handled the events that are queued now. */
+  appsSettled(): Promise<void>;
 }
 
 export type LinkingPort = DevicePort & DeviceLinkClientPort & DeviceGroupReconcilerPort;
@@ -49,6 +53,8 @@ type BackupReader = readonly [backup: string, key: PeerId];
 
 /** The latest backups that get later records: as many as the smallest envelope has slots. */
 const MAX_BACKUP_READERS = 16;
+/** How long a restored device's first apps wait for its other devices, before they start offline and say so. */
+const PATIENCE_MS = 5_000;
 
 export class DeviceLinking {
   readonly trust: TrustSettingsSync;
@@ -84,9 +90,21 @@ export class DeviceLinking {
   /** Loads blocks and configs. After a restore, the other devices first get some seconds to send newer ones. */
   async learnTrust(myDevices: DeviceGroupReconciler): Promise<void> {
     const isRestored = this.#app.peek(IS_RESTORED) === true;
-    if (isRestored) await myDevices.answered().then(() => myDevices.reconciled());
+    const confirmed = this.#port.isUnconfirmed() ? this.#confirmOnAnswer(myDevices).catch(() => undefined) : undefined;
+    if (isRestored && confirmed !== undefined)
+      await firstValueFrom(merge(confirmed, after(this.#port.clock, PATIENCE_MS)));
+    if (isRestored) await myDevices.reconciled();
     await this.trust.reconciled();
     if (isRestored) await this.#command({ type: 'save', key: IS_RESTORED, value: undefined });
+  }
+
+  async #confirmOnAnswer(myDevices: DeviceGroupReconciler): Promise<void> {
+    if (!(await myDevices.answered())) return;
+    await myDevices.reconciled();
+    await this.trust.reconciled();
+    // The outbox reads an app's config as of its latest event.
+    await this.#port.appsSettled();
+    await this.#port.confirmRestore();
   }
 
   async link(confirm: Parameters<DeviceLinkServer['open']>[0]): Promise<string> {
@@ -107,12 +125,17 @@ export class DeviceLinking {
     return link;
   }
 
-  async backup(): Promise<Required<Backup>> {
+  async backup(isForced: boolean): Promise<Required<Backup>> {
     const { makeBackup } = await loadBackups();
     const myDevices = await this.begin();
     await myDevices.reconciled();
     await this.trust.reconciled();
-    for (const handle of this.#port.running.handles) await prepareForBackup(handle);
+    const others = myDevices.devices.filter(({ isThis }) => !isThis);
+    if (others.length > 0) await myDevices.openGroups();
+    const isSiblingOnline = others.some(({ online }) => online);
+    const fetched = await Promise.all(this.#port.running.handles.map((one) => fetchLacking(one, isSiblingOnline)));
+    const lacking = fetched.flat();
+    if (lacking.length > 0 && !isForced) throw lackingError(lacking);
     // Read first, so that a change during the backup makes it stale.
     const [device, digest] = [this.#port.device(), this.digest];
     const { data, words, leftOut, unseen, reader } = await makeBackup(device, this.#port.givenName(), this.#port.hold);
@@ -184,6 +207,7 @@ export class DeviceLinking {
     const myDevices = await this.#save({ ...credentials, person, invite }, true);
     await myDevices.joined();
     await this.trust.reconciled();
+    await this.#port.confirmRestore();
     if (myDevices.inside.includes(this.#port.our)) await myDevices.revocation.adopt(backups);
   }
 
@@ -215,16 +239,4 @@ export class DeviceLinking {
   #command(command: MeCommand): Promise<void> {
     return this.#app.poke('command', command);
   }
-}
-
-/** A backup holds only what is on this device's disk, and nobody else could bring a private group's documents back. */
-async function prepareForBackup(handle: AnyHandle): Promise<void> {
-  await handle.logHeldEdits();
-  for (const app of await handle.stoppedAppsWithEdits()) {
-    const reason = `the backup may lack the edits that ${app} held at a crash. Run that app, and back up again`;
-    handle.warn({ name: 'incomplete', reason });
-  }
-  const names = handle.people.every(({ me }) => me) ? (handle.shellIfAny?.core.documents.unloaded ?? []) : [];
-  const reason = `the backup lacks ${names.join(', ')}, which only another device of yours has. Open each, and back up again`;
-  if (names.length > 0) handle.warn({ name: 'incomplete', reason });
 }

@@ -360,7 +360,8 @@ export class Outbox implements HostOutbox {
   #takeConfig(attached: Attached): void {
     const { app } = attached;
     const { config, topic } = app;
-    if (config === undefined) return;
+    // Without its parts, an app neither writes nor reads.
+    if (config === undefined || this.#port.trust.isUnconfirmed?.() === true) return;
     const before = this.#records.apps.get(topic);
     // An object's earlier subscribers have its log, and the outbox begins with their backlogs.
     const greeted = (): readonly PeerId[] =>

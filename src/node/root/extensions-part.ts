@@ -113,6 +113,8 @@ export interface ExtensionsPart
     | undefined;
   /** See `Trust.isCutOff`. */
   readonly isCutOff: boolean;
+  /** See `Trust.isUnconfirmed`. */
+  readonly isUnconfirmed?: boolean;
   readonly backups: BackupsPort | undefined;
   /** Pending while the blocks and configs of the user's other devices load. Never rejects. */
   readonly learnsTrust: Promise<void> | undefined;

@@ -22,6 +22,7 @@ export function nodeTrust({ known, host, part }: NodeTrustPort): Trust {
     listed: (list) => palsView(peek)(`/${list}`),
     isRemoved: (peer) => part().isRemoved(peer),
     isCutOff: () => part().isCutOff === true,
+    isUnconfirmed: () => part().isUnconfirmed === true,
     // Nobody is presumed while the pals agent is not running.
     hasAddedUser: (peer) => palsView(peek)('/revision') !== undefined && part().gestures?.hasAddedUser(peer) === true,
     isUnaware: (peer, config) =>

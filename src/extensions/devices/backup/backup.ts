@@ -51,6 +51,7 @@ import {
   ME,
   ORIGIN,
   TRUST,
+  UNCONFIRMED,
   UNRESTORED,
   type BackupOrigin,
 } from '../device-linking-agent.ts';
@@ -115,7 +116,8 @@ export async function makeBackup(
   const ofMe = (isTrust: boolean): EncodedValues =>
     Object.fromEntries(
       Object.entries(saved[ME] ?? {}).filter(
-        ([one]) => ![ORIGIN, BACKUP_READERS, UNRESTORED].includes(one) && one.startsWith(TRUST) === isTrust,
+        ([one]) =>
+          ![ORIGIN, BACKUP_READERS, UNCONFIRMED, UNRESTORED].includes(one) && one.startsWith(TRUST) === isTrust,
       ),
     );
   // Not the spare key, since a restored device keeps this seed, and must not be able to admit further devices by it.
@@ -207,7 +209,7 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
     ...saved[ME],
     ...content.trust,
     [IS_RESTORED]: encodePayload(true),
-    [UNRESTORED]: encodePayload('unknown'),
+    [UNCONFIRMED]: encodePayload(true),
     [ORIGIN]: encodePayload(origin, Infinity),
   };
   await writeContent(device, { ...content, saved: { ...saved, [ME]: me } }, apps);

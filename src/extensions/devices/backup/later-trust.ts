@@ -11,7 +11,13 @@ import type { DeviceGroupReconciler } from '../device-group-reconciler.ts';
 import { endedKey, PAL } from '../device-map.ts';
 import type { SettingChange, TrustSettingsSync } from '../trust-settings-sync.ts';
 
-export interface LaterTrustPort {
+/** A restored device's apps are offline until it knows the user's trust. */
+export interface RestorePort {
+  isUnconfirmed(): boolean;
+  confirmRestore(): Promise<void>;
+}
+
+export interface LaterTrustPort extends RestorePort {
   readonly our: PeerId;
   readonly pals: PalsApi;
   readonly settings: TrustSettingsSync;
@@ -49,18 +55,21 @@ const record = z.object({
 const OLD_TRUST: AgentEvent = {
   name: 'unrecovered',
   value: 'old-trust',
-  reason: 'Your friends, labels, blocks and config are as old as the backup. Check them, and save a new backup.',
+  reason:
+    'This app stays offline, and its messages wait, since your friends, labels, blocks or config may be as old as the backup. Check them, and call `node.me.confirmRestore()`, or run `hearsay pals confirm`.',
 };
 const STALE = 'The restore has not brought back some later changes of trust. Check them, and save a new backup.';
 
 export class LaterTrust {
   readonly #port: LaterTrustPort;
   /** As saved under {@link UNRESTORED}. It outlasts a new backup until the node closes, so that no app misses it. */
-  #unrestored: readonly Change[] | 'unknown' | undefined;
+  #unrestored: readonly Change[];
 
   constructor(port: LaterTrustPort) {
     this.#port = port;
-    this.#unrestored = port.peek(UNRESTORED) as readonly Change[] | 'unknown' | undefined;
+    const saved = port.peek(UNRESTORED);
+    // Up to 0.12, a restore saved `'unknown'`.
+    this.#unrestored = Array.isArray(saved) ? (saved as readonly Change[]) : [];
   }
 
   /** The user's present trust, for a restore from any backup of this device. */
@@ -78,11 +87,11 @@ export class LaterTrust {
     };
   }
 
-  /** The event that each app raises at its start, or once the records have come. */
+  /** The events that each app raises at its start, or once the records have come. */
   get warnings(): readonly AgentEvent[] {
-    if (this.#unrestored === 'unknown') return [OLD_TRUST];
-    const detail = this.#unrestored?.filter((change) => this.#stillDiffers(change)) ?? [];
-    return detail.length === 0 ? [] : [{ name: 'unrecovered', value: 'stale', reason: STALE, detail }];
+    const detail = this.#unrestored.filter((change) => this.#stillDiffers(change));
+    const stale: AgentEvent = { name: 'unrecovered', value: 'stale', reason: STALE, detail };
+    return [...(this.#port.isUnconfirmed() ? [OLD_TRUST] : []), ...(detail.length === 0 ? [] : [stale])];
   }
 
   /** Call it after the friends' device lists. A second call would undo what the user has chosen since. */
@@ -105,6 +114,8 @@ export class LaterTrust {
     await save(UNRESTORED, changes);
     this.#unrestored = changes;
     trustChanged();
+    // Only the user may repeat these two, and without them this device may tell more peers than the lost one did.
+    if (changes.every(({ change }) => change !== 'config' && change !== 'removal')) await this.#port.confirmRestore();
   }
 
   /** With a new backup, the user has accepted this device's trust. */

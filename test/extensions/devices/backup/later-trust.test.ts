@@ -96,22 +96,96 @@ test('nothing widens, and each start names what still differs until a new backup
   await town.settle();
   expect([pals.blocked(), pals.people().length, pals.lists()]).toEqual([[mum.node.id], 2, ['family']]);
   expect((await firstValueFrom(next.app.config$)).tell).toBe('mutuals');
-  expect(reported(next).map((detail) => new Set(detail as unknown[]))).toEqual([new Set([label, ...others])]);
+  expect([reported(next)[0], new Set(reported(next)[1] as unknown[])]).toEqual([
+    'old-trust',
+    new Set([label, ...others]),
+  ]);
+  await town.until(next.node.me.confirmRestore());
   await town.until(pals.meet(bob.node.id, ['work']));
   await town.update(next, {});
-  expect(new Set(reported(next)[1] as unknown[])).toEqual(new Set(others));
+  expect(new Set(reported(next)[2] as unknown[])).toEqual(new Set(others));
   await backUp(next);
   await town.update(next, {});
-  expect(reported(next)).toHaveLength(2);
+  expect(reported(next)).toHaveLength(3);
 });
 
-test('an app without an outbox is told that its trust is as old as the backup', async () => {
-  const { town, ann, backUp, lose, restore } = await household(false);
+test('without an outbox, a restored app neither tells nor hears until the user confirms, also after a restart', async () => {
+  const { town, ann, mum, bob, backUp, lose, restore } = await household(false);
   const backup = await backUp(ann);
+  await town.until(ann.node.pals.block(bob.node.id));
   await lose(ann);
   const next = await restore(ann, backup);
+  await say(next, 'my address');
+  await town.update(next, {});
+  const heard = [heardBy(mum), heardBy(bob), heardBy(next)];
+  await town.pass(20_000);
+  for (const one of [mum, bob]) await say(one, `from ${one.name}`);
   await town.settle();
-  expect(reported(next)).toEqual(['old-trust']);
+  expect([heard, reported(next)]).toEqual([
+    [[], [], []],
+    ['old-trust', 'old-trust'],
+  ]);
+  expect([next.node.me.restored?.isConfirmed, next.app.status.unconfirmed]).toEqual([false, 1]);
+  // Not awaited, as in a handler of a click.
+  void next.node.pals.block(bob.node.id);
+  await town.until(next.node.me.confirmRestore());
+  await town.settle();
+  expect(heard).toEqual([['my address'], [], ['from Mum']]);
+  await town.update(next, {});
+  expect([next.node.me.restored?.isConfirmed, reported(next).length]).toEqual([true, 2]);
+});
+
+test('a message waits for a relay that is away, and then leaves out the friend whom its record blocks', async () => {
+  const { town, ann, mum, bob, backUp, lose, restore } = await household();
+  const backup = await backUp(ann);
+  await town.until(ann.node.pals.block(bob.node.id));
+  await lose(ann);
+  await town.stopRelay();
+  const [next, bobs] = [await restore(ann, backup), heardBy(bob)];
+  await town.stop(mum);
+  await say(next, 'my address');
+  await town.pass(20_000);
+  await town.startRelay();
+  await town.pass(120_000);
+  await town.stop(next);
+  await town.stopRelay();
+  await town.start(mum);
+  const mums = heardBy(mum);
+  await town.startRelay();
+  await town.pass(120_000);
+  expect([mums, bobs]).toEqual([['my address'], []]);
+});
+
+test('a later config keeps the outbox silent, too, until the user has set it again and confirmed', async () => {
+  const { town, ann, mum, bob, backUp, lose, restore } = await household();
+  const backup = await backUp(ann);
+  await town.until(ann.app.configure({ tell: { label: 'family' } }));
+  await lose(ann);
+  const [next, heard] = [await restore(ann, backup), [heardBy(mum), heardBy(bob)]];
+  await say(next, 'my address');
+  await town.pass(60_000);
+  expect(heard).toEqual([[], []]);
+  await town.until(next.app.configure({ tell: { label: 'family' } }));
+  await town.until(next.node.me.confirmRestore());
+  await town.pass(20_000);
+  expect(heard).toEqual([['my address'], []]);
+});
+
+test('another device that comes online later ends the silence, unless it is just as outdated', async () => {
+  const { town, ann, mum, bob, backUp, lose, restore } = await household(false);
+  const laptop = await town.secondDevice(ann, 'Laptop');
+  const backup = await backUp(ann);
+  await lose(ann);
+  await town.until(laptop.node.pals.block(bob.node.id));
+  await lose(laptop);
+  const [next, heard] = [await restore(ann, backup), [heardBy(mum), heardBy(bob)]];
+  await town.lender('Twin', { ...ann.setup, node: { backup } });
+  await say(next, 'my address');
+  await town.pass(60_000);
+  expect([heard, next.node.me.devices.length]).toEqual([[[], []], 4]);
+  await town.start(laptop);
+  await town.pass(120_000);
+  expect(heard).toEqual([['my address'], []]);
 });
 
 test('records that come after the start apply once, and end only what the backup had', async () => {
@@ -147,10 +221,7 @@ test("the user's other device overrules a block, and a drop that it may have und
   await town.startRelay();
   await town.pass(120_000);
   expect([next.node.pals.blocked(), laptop.node.pals.blocked()]).toEqual([[], []]);
-  expect([next.node.pals.people().length, reported(next)]).toEqual([
-    1,
-    ['old-trust', [{ change: 'dropped', peer: bob.node.id }]],
-  ]);
+  expect([next.node.pals.people().length, reported(next)]).toEqual([1, [[{ change: 'dropped', peer: bob.node.id }]]]);
 });
 
 test('an own device that was removed after the backup is named', async () => {
@@ -162,5 +233,5 @@ test('an own device that was removed after the backup is named', async () => {
   for (const one of [ann, mum, bob]) await lose(one);
   const next = await restore(ann, backup);
   await town.settle();
-  expect(reported(next)).toEqual([[{ change: 'removal', peer: laptop.node.id }]]);
+  expect(reported(next)).toEqual(['old-trust', [{ change: 'removal', peer: laptop.node.id }]]);
 });

@@ -224,6 +224,8 @@ export class Device extends Computer {
     await this.call(
       this.node.run('app', agent).then((app) => this.process === process && this.#opened(app as unknown as App)),
     );
+    // The user has been told, and goes on with the trust of the backup.
+    if (this.node.me.restored?.isConfirmed === false) await this.call(this.node.me.confirmRestore());
     if (!world.hasList || this.list !== undefined) return;
     this.list = await this.call(runList(this.node, ledger));
     this.#follow(this.list.app.events$, (event) => /incomplete|evicted/.test(event.name) && this.#told(event, 'list'));
