@@ -115,8 +115,8 @@ const ROWS = {
     applies: (duty, { gaps }) => gaps.some((gap) => isUnfollowed(duty, gap)),
   },
   'item-evicted': {
-    class: 'fault',
-    manual: 'An evicted item does not return when there is room again.',
+    class: 'limit',
+    manual: 'An outbox brings each version once, so there an evicted item returns only with its next version.',
     isTold: true,
     applies: (duty, { gaps }) =>
       isItem(duty) &&
