@@ -95,6 +95,7 @@ describe.each(releasesOf(outbox))('outboxes of $name', ({ name, minor }) => {
     const { nodes, expected, start } = open();
     const restored = await start('bob-restored', { backup: readBackup(nodes.folder, 'bob') });
     expect(restored.view()).toEqual(expected.views.bob);
+    await restored.node.me.confirmRestore();
     await restored.lines.say('restored');
     // 0.7 has not recorded which friends have added the user, so the line waits for their answers.
     if (minor === 7) expect(restored.lines.app.status.unanswered).toBe(2);

@@ -34,6 +34,8 @@ const app = await node.run(
     incoming: tap((message) => note({ type: 'got', ...callOf(message) })),
   }),
 );
+// The previous release has no such call.
+if (backup) await node.me.confirmRestore?.();
 app.published$.subscribe((message) => note({ type: 'acknowledged', ...callOf(message) }));
 app.events$.subscribe(({ name, count, peer, value }) => {
   if (name === 'missed' || name === 'lagged') note({ type: 'lost', count, peer });

@@ -321,6 +321,7 @@ describe("the user's devices", () => {
     await town.settle();
     await town.stop(ann);
     const restored = await town.lender('restored', { node: { backup } });
+    await town.until(restored.node.me.confirmRestore());
     await town.pass(30_000);
     await restored.post('drum', 'broken drum');
     await restored.app.withdraw('offer', 'harp');

@@ -115,8 +115,14 @@ test('a `tell` that only the backup has brings nobody a later item, and the app 
   await offer(ann, 'a', {});
   await lose(ann);
   const next = await restore(ann, backup);
+  await town.until(next.node.me.confirmRestore());
+  await town.settle();
   expect(bob.shown).toEqual([]);
-  expect(eventsOf(next, 'unrecovered')).toMatchObject([{ value: 'stale' }, { value: 'trust', detail: [bob.node.id] }]);
+  expect(eventsOf(next, 'unrecovered')).toMatchObject([
+    { value: 'old-trust' },
+    { value: 'stale' },
+    { value: 'trust', detail: [bob.node.id] },
+  ]);
 });
 
 test('a former friend who never knew the new phone is named, and keeps nothing unconfirmed', async () => {

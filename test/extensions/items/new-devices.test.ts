@@ -12,6 +12,7 @@ async function replace(town: Circles, lost: Lender, afterBackup: () => Promise<u
   await town.settle();
   await town.stop(lost);
   const restored = await town.lender('restored', { marks: addressed, node: { backup } });
+  await town.until(restored.node.me.confirmRestore());
   await town.pass(30_000);
   return restored;
 }

@@ -22,6 +22,8 @@ test.each([
   await cat.device.stop();
   await bob.start();
   const [restored] = await friends(world, { ...STORE, node: { backup } });
+  await world.until(restored.device.node.me.confirmRestore());
+  await world.settle();
   await dan.device.stop();
   await bob.device.stop();
 

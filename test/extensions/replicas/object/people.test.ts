@@ -105,7 +105,9 @@ test('a call that was made with no hops stays at home after a restore', async ()
   await atAnn.add('shared');
   const backup = await ann.node.me.backup();
   await ann.stop();
-  const atRestored = await listAt(world, await world.device('Ann', { backup }));
+  const restored = await world.device('Ann', { backup });
+  await world.until(restored.node.me.confirmRestore());
+  const atRestored = await listAt(world, restored);
   await world.settle();
   const atBob = await listAt(world, bob);
   await world.settle();
