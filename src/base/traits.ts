@@ -11,6 +11,8 @@ export interface Traits {
   readonly hasItems: boolean;
   /** Every mark has a `key`. Versions order such messages, so none waits for a missing one. */
   readonly hasOnlyItems: boolean;
+  /** The marks of the pokes that only end earlier data. A block stops them in neither direction. */
+  readonly endingPokes: readonly string[];
   /** Starts to verify the signatures inside a payload, ahead of `readRumor`. */
   readonly preverify: (mark: Mark, payload: Uint8Array, bowl: Bowl) => readonly Promise<void>[];
   /** It has the option `presence`. */
@@ -58,6 +60,7 @@ export const PLAIN_TRAITS: Traits = {
   loadCode: () => undefined,
   hasItems: false,
   hasOnlyItems: false,
+  endingPokes: [],
   preverify: () => [],
   hasPresence: false,
   isRequest: () => false,

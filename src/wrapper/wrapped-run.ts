@@ -54,6 +54,8 @@ export interface ItemsPart extends RunPart {
   readonly keyed: Keyed;
   /** The further pokes to which the app is open. */
   readonly pokes: readonly Mark[];
+  /** See `Traits.endingPokes`. */
+  readonly endingPokes: readonly Mark[];
   /** Resolves once `begin` works. */
   load(): Promise<void>;
   preverify(run: WrappedRun, mark: Mark, payload: Uint8Array): ReturnType<Traits['preverify']>;

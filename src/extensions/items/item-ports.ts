@@ -33,6 +33,7 @@ export function peersPort(core: Core, { our, trust }: Bowl, lists: PeerLists): P
     isPal: (peer) => core.isTarget(peer),
     isBarred: (peer) => isBlocked(peer) || (trust?.isRemoved?.(peer) === true && !targets().includes(peer)),
     isBlocked,
+    isKnownBlocked: (peer) => isBlocked(peer) && trust?.listed?.('targets') !== undefined,
     isOwn,
     wasOwn: (peer) => trust?.isRemoved?.(peer) === true && trust.successorsOf?.(peer) === undefined,
     isUnaware: (peer) => trust?.isUnaware?.(peer, core.config) === true,

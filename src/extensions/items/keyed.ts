@@ -3,7 +3,7 @@ import type { Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { rulesOf, type MarkCodec } from '../../marks/define-marks.ts';
-import { DIRECT_POKE, ITEM_POKES } from '../../marks/reserved-paths.ts';
+import { DIRECT_POKE, HEAD_POKE, ITEM_POKES } from '../../marks/reserved-paths.ts';
 import type { Keyed } from '../../wrapper/effects/route-effects.ts';
 import { fieldsMissing } from '../../wrapper/inner-agent.ts';
 import type { ItemsPart } from '../../wrapper/wrapped-run.ts';
@@ -29,6 +29,7 @@ export function itemsOf(marks: MarkCodec, isDurable: boolean, isFiltered: boolea
   return {
     keyed,
     pokes: pokesOf(keyed),
+    endingPokes: [HEAD_POKE],
     load: loadItems,
     begin(inner, code, bowl) {
       if (Run === undefined) throw fieldsMissing(`\`${bowl.agent}\``);

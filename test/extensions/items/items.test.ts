@@ -182,15 +182,21 @@ describe('a withdrawal and an edit reach all holders', () => {
     expect([cat.shown, ann.app.status.unconfirmed]).toEqual([[], 0]);
   });
 
-  test('but not across a block', async () => {
+  test.each([
+    ['the author has blocked the forwarder', 0, 1],
+    ['the forwarder has blocked the author', 1, 0],
+    ['the forwarder has blocked the reader', 1, 2],
+    ['the reader has blocked the forwarder', 2, 1],
+  ] as const)('also if %s', async (_, by, whom) => {
     const town = new Town();
-    const [ann, bob] = await town.line(['Ann', 'Bob']);
+    const all = await town.line(['Ann', 'Bob', 'Cat']);
+    const [ann, , cat] = all;
     await ann.post('tent');
     await town.settle();
-    await ann.node.pals.block(bob.node.id);
+    await all[by].node.pals.block(all[whom].node.id);
     await ann.app.withdraw('offer', 'tent');
     await town.settle();
-    expect([bob.shown, ann.app.status.unconfirmed]).toEqual([['tent'], 0]);
+    expect([cat.shown, ann.app.status.unconfirmed]).toEqual([[], 0]);
   });
 
   test('through an app with only another keyed mark, which has the current item after its update', async () => {

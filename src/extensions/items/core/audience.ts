@@ -38,8 +38,19 @@ export class Audience {
     return all.filter(([, { lastEpoch = Infinity }]) => lastEpoch >= epoch).map(([peer]) => peer as PeerId);
   }
 
+  /** The last epoch in which anybody was admitted who is blocked now; -1 if there is none. */
+  get lastBlockedEpoch(): number {
+    const { standings, peers } = this.#context;
+    let last = -1;
+    for (const [peer, { lastEpoch = -1 }] of standings.all())
+      if (lastEpoch > last && peers.isKnownBlocked?.(peer as PeerId) === true) last = lastEpoch;
+    return last;
+  }
+
   reviewAll(): void {
-    const admitted = new Set(this.#context.peers.admitted());
+    const { peers } = this.#context;
+    // The subscription of a blocked peer ends only after this event.
+    const admitted = new Set(peers.admitted().filter((peer) => peers.isKnownBlocked?.(peer) !== true));
     for (const peer of admitted) this.admit(peer);
     for (const peer of this.since(Infinity)) if (!admitted.has(peer)) this.dismiss(peer);
   }

@@ -6,6 +6,7 @@ import { evictedEvent, type EvictedCode } from './item-losses.ts';
 import type { RuledMark } from '../../../marks/mark-schemas.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import type { Origin, Scope, Version } from '../format/item-format.ts';
+import { HEAD_POKE } from '../format/item-names.ts';
 import type {
   Entry,
   Inheritance,
@@ -37,6 +38,8 @@ export interface PeersPort {
   /** Whether the peer is blocked, or a removed device. */
   isBarred(peer: PeerId): boolean;
   isBlocked(peer: PeerId | undefined): boolean;
+  /** Like {@link isBlocked}, but false while the user's trust is being loaded, when everybody counts as blocked. */
+  isKnownBlocked?(peer: PeerId): boolean;
   isOwn(peer: PeerId | undefined): boolean;
   /** Whether the user has removed this device of theirs. */
   wasOwn?(peer: PeerId): boolean;
@@ -99,7 +102,7 @@ export const SKEW_MS = 86_400_000;
 const COARSE_STEP_MS = 86_400_000;
 /** The app is warned when this share of a bound is used (our choice). */
 export const WARNING_SHARE = 0.8;
-/** Keys, ways and replies outlast their item by the life of a rumor in an outbox, where its renewal may wait. */
+/** Keys, ways and replies outlast their item by the life of a forward in an outbox, where its renewal may wait. */
 const RENEWAL_WAIT_MS = 30 * 86_400_000;
 /** The one share of all peers that are no pals. */
 const ANYBODY = '*';
@@ -232,7 +235,13 @@ export class ItemContext {
     this.report({ name: 'pass-hides-nothing', reason: 'a change of an item has gone to its holders directly' });
   }
 
-  /** Sends a lasting poke to each of the peers that is not barred. @returns those peers */
+  /** A head has no content and only ends a version, so it passes a block. */
+  mayPoke(peer: PeerId, mark: Mark): boolean {
+    const { peers, setup } = this;
+    return peer !== setup.our && (!peers.isBarred(peer) || (mark === HEAD_POKE && peers.isBlocked(peer)));
+  }
+
+  /** Sends a lasting poke to each of the peers that may get it. @returns those peers */
   poke(
     peers: Iterable<PeerId>,
     wire: Wire,
@@ -241,8 +250,8 @@ export class ItemContext {
     lastsUntilMs: number,
     { rung = [], mayWait = false }: { readonly rung?: readonly PeerId[]; readonly mayWait?: boolean } = {},
   ): readonly PeerId[] {
-    const { our, scope } = this.setup;
-    const reached = [...new Set(peers)].filter((peer) => peer !== our && !this.peers.isBarred(peer));
+    const { scope } = this.setup;
+    const reached = [...new Set(peers)].filter((peer) => this.mayPoke(peer, mark));
     for (const peer of reached)
       this.emit({
         type: 'poke',

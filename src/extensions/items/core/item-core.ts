@@ -176,8 +176,9 @@ export class ItemCore {
   /** Applies the present labels, `tell` and `hops` to the user's items. */
   reviewOwn(): void {
     const admitted = this.context.peers.admitted();
+    const blockedTo = this.audience.lastBlockedEpoch;
     for (const [address] of this.context.secrets.all()) {
-      this.#narrowing.review(address);
+      this.#narrowing.review(address, blockedTo);
       this.offers.offerWithinLabels(address, admitted);
     }
     this.offers.cancelDue((peer) => !admitted.includes(peer));
@@ -226,8 +227,8 @@ export class ItemCore {
 
   /** @returns a reason to refuse the poke, in which case nothing has changed */
   poked(mark: string, data: unknown, from: PeerId): string | undefined {
-    const { peers, setup } = this.context;
-    if (from === setup.our || peers.isBarred(from)) return 'forbidden';
+    const { peers } = this.context;
+    if (!this.context.mayPoke(from, mark)) return 'forbidden';
     if (mark === OWN_POKE) return peers.isOwn(from) ? void this.#onOwnRecords(data, from) : 'forbidden';
     if (mark === HEAD_POKE) return this.#onHead(data, from);
     const reply = parseReply(data);
@@ -261,7 +262,7 @@ export class ItemCore {
     const { entries, standings, peers, setup } = this.context;
     const head = parseHead(data);
     if (head === undefined) return 'bad-head';
-    const isStranger = !peers.isPal(from) && !standings.has(from);
+    const isStranger = peers.isBlocked(from) || (!peers.isPal(from) && !standings.has(from));
     if (!this.store.isNews(head) || (isStranger && !entries.has(head.address))) return undefined;
     if (!isTrueHead(setup.scope, head)) return 'bad-head';
     this.store.bury(head, from);

@@ -1,7 +1,7 @@
 /**
- * Applies a removed label and a changed `hops` to the user's items that have already left. An envelope at a relay
- * cannot be edited, but the body that it names can be erased. So the item is reissued: its data are signed under the
- * next version number, which a later edit beats, and the earlier version is over. Sans-I/O.
+ * Applies a block, a removed label and a changed `hops` to the user's items that have already left. An envelope at a
+ * relay cannot be edited, but the body that it names can be erased. So the item is reissued: its data are signed under
+ * the next version number, which a later edit beats, and the earlier version is over. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { encodeVersion, signHead, signVersion } from '../format/item-format.ts';
@@ -35,7 +35,8 @@ export class Narrowing {
     this.#sync = sync;
   }
 
-  review(address: string): void {
+  /** @param blockedTo see `Audience.lastBlockedEpoch` */
+  review(address: string, blockedTo: number): void {
     const { entries, secrets, hasOutbox } = this.#context;
     const secret = secrets.get(address);
     const entry = entries.get(address);
@@ -43,7 +44,8 @@ export class Narrowing {
     if (hasOutbox === undefined || secret === undefined || entry?.since === undefined || current === undefined) return;
     if (current.isUnread === true || (this.#context.isRecovering && entry.via !== this.#context.setup.our)) return;
     const own = { address, secret, entry, current };
-    if (entry.told?.some((peer) => this.#hasLeft(peer, secret)) === true) this.#exclude(own);
+    const hasLeft = entry.told?.some((peer) => this.#hasLeft(peer, secret)) === true;
+    if (hasLeft || this.#isAtBlocked(entry, entry.since <= blockedTo)) this.#exclude(own);
     else this.#followHops(own, entry.since);
   }
 
@@ -67,10 +69,20 @@ export class Narrowing {
     return !isReader(peer, secret, peers) && (isDiscreet ? peers.mayTell(peer) : peers.isFriendsDevice(peer, peer));
   }
 
+  /**
+   * Under `pass`, the items that end with a block would show the blocked person which are the user's.
+   * @param wasAdmitted somebody who is blocked now was admitted while the version was current
+   */
+  #isAtBlocked({ told, reach }: Entry, wasAdmitted: boolean): boolean {
+    const { peers, gossip, isDiscreet } = this.#context;
+    if (isDiscreet || reach === 0 || gossip.config.hops === 0) return false;
+    return told?.some((peer) => peers.isKnownBlocked?.(peer) === true) ?? wasAdmitted;
+  }
+
   /** The friends who have left get the new head alone. */
   #exclude(own: Own): void {
     this.#context.sentDirectly();
-    this.#reissue(own, { epoch: this.#audience.epoch, told: [] });
+    this.#reissue(own, { epoch: this.#audience.epoch, told: own.entry.told && [] });
     this.#offerAnew(own);
   }
 

@@ -4,7 +4,7 @@ import { HEAD_POKE } from '../../../marks/reserved-paths.ts';
 import { draftsOf, revealGap } from '../core/drafts.ts';
 import { RUMOR_LIFE_MS, rumorsIn } from '../core/read-position.ts';
 import { strandedFor } from '../core/stranded-rumors.ts';
-import { encodeEntries, entriesIn } from '../format/entries.ts';
+import { encodeEntries, entriesIn, type Entry } from '../format/entries.ts';
 import { contextOf } from '../format/outbox-keys.ts';
 import type { AppRecord, OutboxRecords } from '../saved/outbox-records.ts';
 import type { Audiences } from './audiences.ts';
@@ -17,7 +17,8 @@ interface App {
 }
 
 /**
- * A barred pal loses its rumors, as it loses its backlog. Only a blocked or removed one also loses its pokes.
+ * A barred pal loses its rumors, as it loses its backlog. A blocked one also loses its pokes except
+ * the heads, and a removed device loses all.
  * @returns the admitted pals
  */
 export function applyTrust(app: App, nowMs: number): ReadonlySet<PeerId> {
@@ -27,7 +28,8 @@ export function applyTrust(app: App, nowMs: number): ReadonlySet<PeerId> {
   reportStranded(app, admitted, nowMs);
   handOverHeads(app, nowMs);
   records.chain(contextOf('rumors', topic)).bar((pal) => admitted.has(pal));
-  records.chain(contextOf('pokes', topic)).bar((peer) => !audiences.isShutOut(peer));
+  records.chain(contextOf('pokes', topic)).bar((peer) => !audiences.isRemoved(peer));
+  leaveOnlyHeads(app, nowMs);
   const isAdmitted = (pal: string): boolean => admitted.has(pal as PeerId);
   if ([...record.greeted, ...Object.keys(record.asked)].every(isAdmitted)) return admitted;
   record.greeted = record.greeted.filter(isAdmitted);
@@ -89,6 +91,26 @@ function reportStranded(
   records.appChanged(topic);
 }
 
+/** A block takes no withdrawal back. Heads that share an envelope with other pokes get one of their own. */
+function leaveOnlyHeads({ topic, records, audiences }: App, nowMs: number): void {
+  const chain = records.chain(contextOf('pokes', topic));
+  const blocked = new Set(
+    chain.head.readers.flatMap(([id, , isListed]) => (isListed && audiences.isShutOut(id) ? id : [])),
+  );
+  for (const envelope of blocked.size === 0 ? [] : [...chain.envelopes]) {
+    const to = chain.readersOf(envelope).filter((reader) => blocked.has(reader));
+    const entries = to.length === 0 ? [] : entriesIn(envelope.content);
+    if (entries.every(isHead)) continue;
+    const heads = entries.filter(isHead).map((entry) => ({ entry, to, untilMs: envelope.untilMs }));
+    for (const draft of draftsOf(heads)) chain.add(draft, nowMs);
+    chain.keepReaders(envelope, (_index, reader) => reader === undefined || !blocked.has(reader));
+  }
+}
+
+function isHead(entry: Entry): boolean {
+  return entry.type === 'poke' && entry.mark === HEAD_POKE;
+}
+
 /** A removed device's heirs may have its versions from a backup, and get no first answers if `tell` bars them. */
 function handOverHeads({ topic, records, audiences }: App, nowMs: number): void {
   const chain = records.chain(contextOf('pokes', topic));
@@ -98,7 +120,7 @@ function handOverHeads({ topic, records, audiences }: App, nowMs: number): void 
       const readers = chain.readersOf(envelope);
       const to = audiences.heirsOf(device).filter((heir) => !readers.includes(heir));
       return (readers.includes(device) ? entriesIn(envelope.content) : [])
-        .filter((entry) => entry.type === 'poke' && entry.mark === HEAD_POKE)
+        .filter(isHead)
         .map((entry) => ({ entry, to, untilMs: envelope.untilMs }));
     });
     for (const draft of draftsOf(heads)) chain.add(draft, nowMs);

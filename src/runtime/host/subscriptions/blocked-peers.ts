@@ -16,6 +16,8 @@ export interface BlockedPeersPort {
   readonly subscriptions: Subscriptions;
   /** Whether the agent is an app of the user, who has blocked the peer. */
   isBlocked(peer: PeerId): boolean;
+  /** See `Traits.endingPokes`. */
+  isEnding(mark: string): boolean;
   /** Evaluates the peer's refused watches again. */
   reconsider(peer: PeerId): void;
   report(event: AgentEvent): void;
@@ -37,6 +39,7 @@ export class BlockedPeers {
   turnsAway(event: AgentInput, hasWaited: boolean): boolean {
     const { src } = event;
     if (src === this.#port.our || !isFromPeer(event) || !this.#port.isBlocked(src)) return false;
+    if (event.handler === 'onPoke' && this.#port.isEnding(event.command.mark)) return false;
     if (event.handler === 'onWatch') this.#refused.add(src);
     if (event.handler === 'onAgent' && hasWaited) this.#port.report(missedEvent('blocked', { peer: src, count: 1 }));
     event.answer?.(FORBIDDEN);
