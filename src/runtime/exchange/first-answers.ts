@@ -16,6 +16,8 @@ export interface FirstAnswer {
   readonly bytes: number;
   /** Or `LAST_HOP`. */
   readonly hops: number;
+  /** See reader-names.ts. */
+  readonly names?: Uint8Array | undefined;
   /** Makes its Rumor record. */
   readonly record: () => Uint8Array | undefined;
   /** Called at the peer's Ack. */

@@ -5,6 +5,7 @@
 import { OWN_DEVICES } from '../../base/address-book.ts';
 import type { ConfirmedTime } from '../../base/confirmed-time.ts';
 import { PeerProgress, type Peer } from './peer.ts';
+import { asReader, encodeNames } from './reader-names.ts';
 import type { Readers } from './rumor-readers.ts';
 import { RECENT_SECONDS } from '../../base/delivery-order.ts';
 import { msOfAge } from './rumor-age.ts';
@@ -29,6 +30,8 @@ export interface PeoplePort {
   personOf?(id: string): string | undefined;
   /** Whether the device is or was one of the user's. */
   isOwn?(id: string): boolean;
+  /** Whether the app offers this rumor to each new subscriber anyway. */
+  catchesUp?(id: Uint8Array): boolean;
 }
 
 export class PeerTable {
@@ -39,6 +42,8 @@ export class PeerTable {
   /** Peers by column. A pal retains its column while it is offline. */
   readonly #byColumn: (Peer | undefined)[] = [];
   readonly #byId = new Map<string, Peer>();
+  /** The last result of {@link namesOf}, which successive rumors share. */
+  #named: { readonly peers: readonly Peer[]; readonly names: Uint8Array } | undefined;
 
   constructor(rumors: RumorTable<unknown>, people: PeoplePort) {
     this.#people = people;
@@ -159,13 +164,39 @@ export class PeerTable {
 
   /**
    * Whether the rumor's audience includes the peer. The outbox asks again for each pal. The user's own devices read
-   * only broadcasts: they add a hop to what they get, and would pass it to all friends.
+   * only broadcasts: they add a hop to what they get.
    */
   isReader(id: string, slot: number): boolean {
     const readers = this.#rumors.readersOf(slot);
     if (readers === undefined || id === OUTBOX) return true;
     if (this.#people.isOwn?.(id) === true) return readers.has(OWN_DEVICES);
-    return readers.has(id) || readers.has(this.#personOf(id));
+    return [id, this.#personOf(id)].some((one) => readers.has(one) || readers.has(asReader(one)));
+  }
+
+  isOwn(id: string): boolean {
+    return this.#people.isOwn?.(id) === true;
+  }
+
+  /** Whether the user has made the rumor: here, or on a device that has named its readers. */
+  isUsers(slot: number): boolean {
+    return this.#rumors.source[slot] === 0 || this.#rumors.readersOf(slot) !== undefined;
+  }
+
+  /**
+   * The people whom `tell` has admitted since before a rumor of the user, for the user's other devices.
+   * @param privateTo see `RumorLog.privateTo`
+   * @returns `undefined` for a rumor that later friends may get, too
+   */
+  namesOf(slot: number, privateTo: number): Uint8Array | undefined {
+    const rumors = this.#rumors;
+    const isPublic = (rumors.numbers[slot] ?? 0) > privateTo && rumors.readersOf(slot) === undefined;
+    if (!this.isUsers(slot) || isPublic || this.#people.catchesUp?.(rumors.idOf(slot)) === true) return undefined;
+    const peers = this.devices().filter((peer) => this.isFor(peer, slot));
+    const last = this.#named;
+    if (last?.peers.length === peers.length && peers.every((peer, at) => peer === last.peers[at])) return last.names;
+    // The other device may know a friend's device without its person, or another device of that person.
+    this.#named = { peers, names: encodeNames(new Set(peers.flatMap(({ id }) => [id, this.#personOf(id)]))) };
+    return this.#named.names;
   }
 
   /** Finds the devices of many sets of readers, at the cost of one pass over the peers. Use it within one turn. */

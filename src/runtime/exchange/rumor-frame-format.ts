@@ -27,6 +27,10 @@ export const LOST = 3;
 export const WANT = 4;
 /** Record kind: a cumulative count of the Rumors and Offers whose rumors are on the subscriber's disk. */
 export const ACK = 5;
+/** Record kind, between a user's devices: the Rumors and Offers from here on are for these names (reader-names.ts). */
+export const READERS = 8;
+/** Record kind: ends a {@link READERS}. */
+export const ANY_READERS = 9;
 /** An Ack leaves as soon as it covers this many records. Otherwise it piggybacks, or leaves after `ACK_DELAY_MS`. */
 export const ACK_AT = 256;
 export const ACK_DELAY_MS = 1_000;
@@ -113,6 +117,11 @@ export class RumorFrameReader {
 
   get bodyAt(): number {
     return this.at + HEAD_BYTES;
+  }
+
+  /** The body of a record of a kind above {@link ACK}, as a view. */
+  get other(): Uint8Array {
+    return this.bytes.subarray(this.at + COUNT_BYTES, this.end);
   }
 
   /** A copy of the rumor id in the frame record that this reader last advanced to. */
@@ -202,6 +211,15 @@ export function recordOf(id: Uint8Array, body: Uint8Array): Uint8Array {
   record[0] = RUMOR;
   record.set(id.subarray(0, HALF_ID_BYTES), ID_AT);
   record.set(body, HEAD_BYTES);
+  return record;
+}
+
+/** Encodes a {@link READERS} record, or without names an {@link ANY_READERS}. */
+export function readersRecordOf(names: Uint8Array | undefined): Uint8Array {
+  const record = new Uint8Array(COUNT_BYTES + (names?.length ?? 0));
+  record[0] = names === undefined ? ANY_READERS : READERS;
+  new DataView(record.buffer).setUint32(LENGTH_AT, record.length - COUNT_BYTES, true);
+  record.set(names ?? NOTHING, COUNT_BYTES);
   return record;
 }
 

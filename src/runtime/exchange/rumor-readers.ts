@@ -1,6 +1,6 @@
 /**
- * The readers of a log's addressed rumors: own ones that this node sends only to some people. Such a rumor has no reach
- * in the table, so code that does not ask `PeerTable.reachFor` sends it to nobody. Sans-I/O.
+ * The readers of a log's addressed rumors: the user's, which this node sends only to some people. Such a rumor has no
+ * reach in the table, so code that does not ask `PeerTable.reachFor` sends it to nobody. Sans-I/O.
  */
 import { readersEntryBytes } from './journal-entries.ts';
 

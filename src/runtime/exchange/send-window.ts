@@ -30,6 +30,8 @@ export class SendWindow {
   readonly asked: number[] = [];
   readonly askedIds: Uint8Array[] = [];
   answers: Readonly<FirstAnswers> = new FirstAnswers();
+  /** The names in the latest Readers record, until it is ended. */
+  #names: Uint8Array | undefined;
   /** Rings indexed by sequence number: the number of each unacknowledged rumor, and the reach that it was sent with. */
   #numbers = new Float64Array(INITIAL_RING_SIZE);
   #reaches = new Uint8Array(INITIAL_RING_SIZE);
@@ -42,6 +44,13 @@ export class SendWindow {
 
   get hasRoom(): boolean {
     return this.sent - this.acked < WINDOW && !this.isStalled;
+  }
+
+  /** Sets the names for the next records. @returns whether the peer must be told */
+  name(names: Uint8Array | undefined): boolean {
+    const isNews = names !== this.#names;
+    this.#names = names;
+    return isNews;
   }
 
   /** Whether the reply to a Want may be sent now. */

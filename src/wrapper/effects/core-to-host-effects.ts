@@ -32,6 +32,8 @@ import {
 } from '../saved/reserved-names.ts';
 import { COUNTED } from './reports.ts';
 
+/** An answer is for its subscriber alone, also if that is another device of the user. */
+const NOBODY = new Uint8Array(0);
 const PALS_AGENT = 'pals';
 const OVERLAY_AGENT = 'overlay';
 
@@ -112,7 +114,7 @@ function rumorEffect(effect: RumorEffect, bowl: Bowl): Effect {
     }
     case 'Answer': {
       const { to, id, body, hops } = effect;
-      const flag = effect.isLastHop === true && isOwnDevice(to, bowl) ? { isLastHop: true } : undefined;
+      const flag = isOwnDevice(to, bowl) ? { names: NOBODY, isLastHop: effect.isLastHop === true } : undefined;
       return { type: 'answer', to, id, body: bytesOf(body), hops, ...(body.load && { load: body.load }), ...flag };
     }
     case 'Deliver': {
