@@ -398,7 +398,7 @@ export class Outbox implements HostOutbox {
       { topic, record, records: this.#records, audiences: this.#audiences },
       this.#port.clock.now(),
     );
-    this.#attached.get(topic)?.parts?.writer.review(admitted, (pal) => this.#audiences.mayGreet(record.tell, pal));
+    this.#attached.get(topic)?.parts?.writer.review(admitted, this.#audiences);
   }
 
   #reviewRelays(): void {

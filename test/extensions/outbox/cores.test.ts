@@ -7,7 +7,7 @@ import { HEAD_POKE, REPLY_POKE } from '../../../src/marks/reserved-paths.ts';
 import { BodyReferences, MAX_FOREIGN } from '../../../src/extensions/outbox/core/body-references.ts';
 import { ChainMirror, type PlannedWrite } from '../../../src/extensions/outbox/core/chain-mirror.ts';
 import { Contacts, MAX_STRANGERS } from '../../../src/extensions/outbox/core/contacts.ts';
-import { draftsOf, stand, STANDING_MS } from '../../../src/extensions/outbox/core/drafts.ts';
+import { draftsOf, stand } from '../../../src/extensions/outbox/core/drafts.ts';
 import {
   MAX_CONTENT_BYTES,
   MAX_DELETIONS,
@@ -22,6 +22,7 @@ import {
   MAX_WANTED,
   newPosition,
   want,
+  STANDING_MS,
 } from '../../../src/extensions/outbox/core/read-position.ts';
 import {
   encodeEntries,

@@ -81,7 +81,7 @@ test.each(['block', 'tell'])('a restored phone gets no line that a %s has taken 
   expect(phone.got).toEqual([]);
 });
 
-test('a newly linked device does not handle the lines that its sibling has had', async () => {
+test('a newly linked device gets the lines that wait for its sibling, too', async () => {
   const { town, ann, bob, visits } = await afterLoss();
   const laptop = new Visitor('Laptop');
   await town.come(bob);
@@ -91,5 +91,5 @@ test('a newly linked device does not handle the lines that its sibling has had',
   await visits(ann, laptop);
   await town.visit(ann, () => town.say(ann, 'three'));
   await visits(laptop);
-  expect([bob.got, laptop.got, named(laptop, 'missed')]).toEqual([LINES, ['three'], []]);
+  expect([bob.got, laptop.got, named(laptop, 'missed')]).toEqual([LINES, [...LINES, 'three'], []]);
 });

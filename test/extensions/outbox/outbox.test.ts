@@ -37,6 +37,8 @@ describe('delivery', () => {
     const town = await new Town().startRelay();
     const [ann, bob] = await town.line(['ann', 'bob']);
     await town.visit(ann, () => ann.chat.say('old'));
+    await town.skipDays(370);
+    await town.visit(ann);
     await town.skipDays(33);
     for (const one of [ann, bob]) await town.visit(one);
     expect([bob.got, named(bob, 'missed')]).toMatchObject([[], [{ peer: ann.id, count: 1 }]]);
@@ -50,7 +52,7 @@ describe('delivery', () => {
     await town.visit(bob);
     await burst('c', 'd', 'e');
     await burst('f', 'g');
-    await town.skipDays(20);
+    await town.skipDays(390);
     await burst('h', 'i');
     await town.skipDays(13);
     for (const one of [ann, bob]) await town.visit(one);
@@ -238,6 +240,8 @@ describe('a new friend of a store', () => {
     const { town, ann, bob, visit } = await metAfter(1, 10);
     for (const one of [ann, bob]) await visit(one);
     await visit(ann, ({ app }) => app.call.add('expires'));
+    await town.skipDays(370);
+    await visit(ann);
     await town.skipDays(33);
     await visit(ann);
     expect((await visit(bob)).length).toBe(1);

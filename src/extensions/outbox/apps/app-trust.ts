@@ -1,5 +1,6 @@
 /** Applies the user's trust to one app's chains, whether or not the app runs. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
+import { groupBy } from '../../../base/util/group-by.ts';
 import { HEAD_POKE } from '../../../marks/reserved-paths.ts';
 import { draftsOf, revealGap } from '../core/drafts.ts';
 import { RUMOR_LIFE_MS, rumorsIn } from '../core/read-position.ts';
@@ -39,12 +40,15 @@ export function applyTrust(app: App, nowMs: number): ReadonlySet<PeerId> {
   return admitted;
 }
 
-/** A friend's restored device reads the envelopes for the earlier ones. A linked one would handle them again. */
+/** A message is for a person, so a friend's further device reads the envelopes for that friend's earlier ones. */
 function handOverRumors({ topic, records, audiences }: App, admitted: ReadonlySet<PeerId>, nowMs: number): void {
   const chain = records.chain(contextOf('rumors', topic));
-  for (const device of admitted) {
-    if (chain.hasHad(device) || !audiences.isRestored(device)) continue;
-    const earlier = chain.head.readers.map(([id]) => id).filter((id) => audiences.isForerunner(id, device));
+  const newcomers = [...admitted].filter((device) => !chain.hasHad(device) && !audiences.isOwn(device));
+  const readers = newcomers.length === 0 ? [] : chain.head.readers.map(([id]) => id);
+  const byOwner = groupBy(readers, (id) => audiences.ownerOf(id));
+  for (const device of newcomers) {
+    const earlier = byOwner.get(audiences.ownerOf(device));
+    if (earlier === undefined) continue;
     for (const envelope of [...chain.envelopes]) {
       if (!chain.addresseesOf(envelope).some((reader) => earlier.includes(reader))) continue;
       const entries = entriesIn(envelope.content);
@@ -59,7 +63,7 @@ function handOverRumors({ topic, records, audiences }: App, admitted: ReadonlySe
 
 /**
  * Tells a friend's other devices of the messages that waited for a removed one. They may be admitted only later. The
- * news of a removal also comes ahead of a restored device's admission, so the messages first wait for that.
+ * news of a removal also comes ahead of a new device's admission, so the messages first wait for that.
  */
 function reportStranded(
   { topic, record, records, audiences }: App,
@@ -68,8 +72,7 @@ function reportStranded(
 ): void {
   const chain = records.chain(contextOf('rumors', topic));
   const stranded = new Map(Object.entries(record.stranded ?? {}) as [PeerId, number][]);
-  const isAwaited = (heir: PeerId): boolean =>
-    audiences.isRestored(heir) && !admitted.has(heir) && !chain.hasHad(heir) && !audiences.isShutOut(heir);
+  const isAwaited = (heir: PeerId): boolean => !admitted.has(heir) && !chain.hasHad(heir) && !audiences.isShutOut(heir);
   const removed = chain.head.readers.filter(([device, , isListed]) => isListed && audiences.isRemoved(device));
   for (const device of new Set([...removed.map(([id]) => id), ...(chain.head.reserved ?? [])])) {
     const heirs = audiences.heirsOf(device);

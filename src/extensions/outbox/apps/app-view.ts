@@ -146,10 +146,10 @@ export class AppView implements AppOutbox {
     this.#port.writer()?.refused(pal);
   }
 
-  answer(to: PeerId, id: string, body: Uint8Array, hops: number, isTracked = false): boolean {
-    if (this.#app.answered(to, id, body, hops)) return true;
+  answer(to: PeerId, id: string, body: Uint8Array, hops: number, isTracked = false, names?: Uint8Array): boolean {
+    if (this.#app.answered(to, id, body, hops, names)) return true;
     if (!isTracked && !this.#app.isSubscriber(to))
-      this.#port.writer()?.answeredLate(to, { type: 'rumor', id: halfOf(id), body, hops });
+      this.#port.writer()?.answeredLate(to, { type: 'rumor', id: halfOf(id), body, hops, names });
     return false;
   }
 

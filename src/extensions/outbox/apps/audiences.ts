@@ -64,14 +64,9 @@ export class Audiences {
     return this.#trust.successorsOf?.(device) ?? [];
   }
 
-  /** Whether a friend has restored this device from a backup. */
-  isRestored(peer: PeerId): boolean {
-    return this.#trust.isRestored?.(peer) === true;
-  }
-
-  /** Whether the peer is or was a device of the same friend. */
-  isForerunner(peer: PeerId, device: PeerId): boolean {
-    return this.#policy.personOf(peer) === this.#policy.personOf(device) || this.heirsOf(peer).includes(device);
+  /** The person whose device a peer is, or was until its removal. */
+  ownerOf(peer: PeerId): PeerId {
+    return this.#policy.personOf(this.heirsOf(peer)[0] ?? peer);
   }
 
   isMutual(peer: PeerId): boolean {

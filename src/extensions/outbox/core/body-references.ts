@@ -126,7 +126,11 @@ export class BodyReferences {
   }
 }
 
-/** A body outlasts the envelopes of all who may forward its reference. @param hops those left at the reader */
-export function untilOf(hops: number, nowMs: number): number {
-  return nowMs + (hops + 1) * RUMOR_LIFE_MS;
+/**
+ * A body outlasts the envelopes of all who may forward its reference.
+ * @param hops those left at the reader
+ * @param lifeMs that of this device's envelope
+ */
+export function untilOf(hops: number, nowMs: number, lifeMs: number = RUMOR_LIFE_MS): number {
+  return nowMs + lifeMs + hops * RUMOR_LIFE_MS;
 }

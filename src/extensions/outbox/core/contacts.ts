@@ -8,9 +8,8 @@ import type { PeerId } from '../../../base/ids.ts';
 import { backoff } from '../../../base/util/backoff.ts';
 import { MAX_FOLLOWED } from '../../keepers/outbox-wire.ts';
 import { MAX_TOKENS, type IntroductionContent, type RedemptionAnswer } from '../format/introduction.ts';
-import { STANDING_MS } from './drafts.ts';
 import type { OwnRelays } from './own-relays.ts';
-import { DAY_MS } from './read-position.ts';
+import { DAY_MS, STANDING_MS } from './read-position.ts';
 
 export interface Contact {
   /** The secret of the peer's outbox. */

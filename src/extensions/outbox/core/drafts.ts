@@ -4,17 +4,17 @@ import type { PeerId } from '../../../base/ids.ts';
 import { groupBy } from '../../../base/util/group-by.ts';
 import { bytesOf, divided, encodeEntries, type Entry } from '../format/entries.ts';
 import { MAX_CONTENT_BYTES, type Draft, type OwnChain } from './own-chain.ts';
-import { DAY_MS, rumorsIn } from './read-position.ts';
+import { rumorsIn, STANDING_MS } from './read-position.ts';
 
 export interface Addressed {
   readonly entry: Entry;
   readonly to: readonly PeerId[];
   readonly untilMs: number;
   readonly isOwn?: boolean;
+  /** Its body does not outlast `untilMs` by much, so it shares no envelope with an entry that stays longer. */
+  readonly isBrief?: boolean;
 }
 
-/** How long an envelope on a subject stays: as long as a relay retains an outbox by default. */
-export const STANDING_MS: number = 400 * DAY_MS;
 /** An array's head in CBOR. */
 const LIST_BYTES = 3;
 
@@ -23,7 +23,8 @@ const LIST_BYTES = 3;
  * @param isOrdered so do all entries of each reader, at the cost of more envelopes
  */
 export function draftsOf(all: readonly Addressed[], isOrdered = false): readonly Draft[] {
-  const groups = isOrdered ? runsOf(all) : [...groupBy(all, ({ to }) => to.join()).values()];
+  const byAudience = isOrdered ? runsOf(all) : [...groupBy(all, ({ to }) => to.join()).values()];
+  const groups = byAudience.flatMap(dividedByLife);
   return groups.flatMap((same) =>
     divided(same, ({ entry }) => bytesOf(entry), MAX_CONTENT_BYTES - LIST_BYTES).map((some) => ({
       to: some[0]?.to ?? [],
@@ -33,6 +34,22 @@ export function draftsOf(all: readonly Addressed[], isOrdered = false): readonly
       own: some.filter(({ isOwn }) => isOwn === true).length,
     })),
   );
+}
+
+/** Divides entries, in order, where one would keep a reference beyond its body. */
+function dividedByLife(all: readonly Addressed[]): readonly (readonly Addressed[])[] {
+  const lists: Addressed[][] = [];
+  let [longestMs, briefestMs] = [Infinity, -Infinity];
+  for (const one of all) {
+    const limitMs = one.isBrief === true ? one.untilMs : Infinity;
+    [longestMs, briefestMs] = [Math.max(longestMs, one.untilMs), Math.min(briefestMs, limitMs)];
+    if (longestMs > briefestMs) {
+      lists.push([]);
+      [longestMs, briefestMs] = [one.untilMs, limitMs];
+    }
+    lists.at(-1)?.push(one);
+  }
+  return lists;
 }
 
 /** An entry joins the last run of its audience, unless one of its readers is in a later run. */

@@ -13,6 +13,7 @@ export const MAX_LATE_BYTES: number = 4 * 1024 * 1024;
 
 interface Late extends Pick<RumorEntry, 'id' | 'body'> {
   readonly hops: Map<PeerId, number>;
+  names?: Uint8Array | undefined;
 }
 
 export class LateAnswers {
@@ -24,12 +25,13 @@ export class LateAnswers {
   }
 
   /** Copies the body. @returns whether there was room */
-  add(to: PeerId, { id, body, hops }: RumorEntry): boolean {
+  add(to: PeerId, { id, body, hops, names }: RumorEntry): boolean {
     const known = this.#waiting.get(hexOf(id));
     if (known === undefined && this.#bytes + body.length > MAX_LATE_BYTES) return false;
-    const late = known ?? { id, body: new Uint8Array(body), hops: new Map<PeerId, number>() };
+    const late: Late = known ?? { id, body: new Uint8Array(body), hops: new Map<PeerId, number>() };
     if (known === undefined) this.#bytes += body.length;
     late.hops.set(to, Math.max(hops, late.hops.get(to) ?? 0));
+    late.names ??= names;
     this.#waiting.set(hexOf(id), late);
     return true;
   }
@@ -48,6 +50,11 @@ export class LateAnswers {
 }
 
 /** It counts as an own rumor, since no log has it for these pals. */
-export function takenRumor({ id, body, hops }: Omit<Late, 'hops'> & { hops: ReadonlyMap<PeerId, number> }): TakenRumor {
-  return { id, body, isOwn: true, readers: new Map(groupBy(hops.keys(), (pal) => hops.get(pal) ?? 0)) };
+export function takenRumor({
+  id,
+  body,
+  hops,
+  names,
+}: Omit<Late, 'hops'> & { hops: ReadonlyMap<PeerId, number> }): TakenRumor {
+  return { id, body, names, isOwn: true, readers: new Map(groupBy(hops.keys(), (pal) => hops.get(pal) ?? 0)) };
 }

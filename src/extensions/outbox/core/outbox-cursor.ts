@@ -16,6 +16,8 @@ export interface TakenRumor {
   readonly isOwn: boolean;
   /** Its readers, by the hops that it has left at them. */
   readonly readers: ReadonlyMap<number, readonly string[]>;
+  /** For those of them that are the user's devices. See reader-names.ts. */
+  readonly names?: Uint8Array | undefined;
 }
 
 /** The rumors that left the log before they were taken for some of the pals. Only those may learn of them. */
@@ -40,6 +42,8 @@ export interface Taking {
 export interface TakingTerms {
   /** The pals that `tell` admits now. */
   readonly admitted: readonly string[];
+  /** Whether one of them is a device of the user. */
+  readonly hasOwnDevice?: boolean;
   readonly maxBytes: number;
   /** A rumor from after this time waits for the Acks, if only subscribers lack it. */
   readonly recentMs: number;
@@ -105,6 +109,12 @@ export class OutboxCursor {
     const slot = rumors.find(id, 0);
     if (slot < 0 || rumors.numbers[slot]! <= this.#own.cursor || !this.#isDue(slot)) return [];
     return admitted.filter((pal) => this.#reachFor(pal, slot) > 0);
+  }
+
+  /** Whether a rumor is in the log, and belongs to this pal's backlog. */
+  isInBacklog(id: Uint8Array, pal: string): boolean {
+    const slot = this.#parts.log.rumors.find(id, 0);
+    return slot >= 0 && this.#reachFor(pal, slot) > 0;
   }
 
   /** By pal, the first rumor of its backlog that the cursor has passed while the pal was not admitted. */
@@ -298,7 +308,9 @@ export class OutboxCursor {
     if (record === null) this.#countGone(slot, lacking);
     if (record === null) return 'skip';
     const isOwn = peers.mayBeOwn(slot);
-    return { id: log.rumors.idOf(slot).slice(), body: new Uint8Array(record.subarray(HEAD_BYTES)), isOwn, readers };
+    const names = terms.hasOwnDevice === true ? peers.namesOf(slot, log.privateTo) : undefined;
+    const body = new Uint8Array(record.subarray(HEAD_BYTES));
+    return { id: log.rumors.idOf(slot).slice(), body, isOwn, readers, names };
   }
 
   /** The reach that a link would give this pal: by its backlog, or by an object's log. */

@@ -4,8 +4,10 @@ import { MAX_ASKED, type AgainEntry, type Entry, type ReferenceEntry, type Rumor
 import type { Opened } from '../format/envelope.ts';
 
 export const DAY_MS = 86_400_000;
-/** How long a rumor stays in an outbox (our choice: a long holiday). */
+/** How long a forwarded rumor or an initial sync stays in an outbox (our choice: a long holiday). */
 export const RUMOR_LIFE_MS: number = 30 * DAY_MS;
+/** How long an own rumor or an envelope on a subject stays: as long as a relay retains an outbox by default. */
+export const STANDING_MS: number = 400 * DAY_MS;
 /** Set in the `count` of a reader's first envelope, and of the first after the writer took earlier ones back. */
 export const FRESH: number = 2 ** 31;
 /** Set in a `count` that has risen by the envelope's rumors instead of by one, so that a gap is in messages. */
@@ -91,8 +93,10 @@ export function want(position: ReadPosition, absent: readonly ReferenceEntry[], 
 export function heldWith(held: Held, more: readonly Listed[]): Held {
   const byId = new Map<string, Listed>();
   for (const rumor of [...held.rumors, ...more]) {
-    const hops = Math.max(rumor.hops, byId.get(hexOf(rumor.id))?.hops ?? 0);
-    byId.set(hexOf(rumor.id), { ...rumor, hops });
+    const earlier = byId.get(hexOf(rumor.id)) ?? rumor;
+    // An answer names nobody, and takes nothing from an earlier listing.
+    const { names } = rumor.names?.length === 0 ? earlier : rumor;
+    byId.set(hexOf(rumor.id), { ...rumor, hops: Math.max(rumor.hops, earlier.hops), names });
   }
   return { ...held, rumors: [...byId.values()] };
 }

@@ -13,6 +13,8 @@ export interface RumorEntry {
   readonly id: Uint8Array;
   readonly hops: number;
   readonly body: Uint8Array;
+  /** For a device of the same user: the people to whom it may forward the rumor (reader-names.ts). */
+  readonly names?: Uint8Array | undefined;
 }
 
 /** A rumor whose body is a file at the relay. */
@@ -21,6 +23,7 @@ export interface ReferenceEntry {
   readonly id: Uint8Array;
   readonly hops: number;
   readonly key: Uint8Array;
+  readonly names?: Uint8Array | undefined;
 }
 
 /** Asks for first answers, and for working references to these rumors. `atMs` makes each request a new one. */
@@ -69,8 +72,20 @@ const FORMS: readonly (readonly [type: Entry['type'], fields: Readonly<Record<st
   ['gone', { id: isId }],
 ];
 
+/** On the wire, an array of this and `names` stands before the rumors that share them. `null` ends that. */
+const READERS = 8;
+const READERS_BYTES = 5;
+
 export function encodeEntries(entries: readonly Entry[]): Uint8Array {
-  return new Uint8Array(encodePayload(entries.map(arrayOf), Infinity));
+  const arrays = entries.flatMap((entry, at) => {
+    const names = namesIn(entry);
+    return names === namesIn(entries[at - 1]) ? [arrayOf(entry)] : [[READERS, names ?? null], arrayOf(entry)];
+  });
+  return new Uint8Array(encodePayload(arrays, Infinity));
+}
+
+export function namesIn(entry: Entry | undefined): Uint8Array | undefined {
+  return entry?.type === 'rumor' || entry?.type === 'reference' ? entry.names : undefined;
 }
 
 export function bundleIdOf(body: Uint8Array): Uint8Array {
@@ -80,14 +95,21 @@ export function bundleIdOf(body: Uint8Array): Uint8Array {
 /** Skips malformed entries, and the types and fields of later versions. */
 export function entriesIn(content: Uint8Array): readonly Entry[] {
   const data = dataIn(content);
-  return Array.isArray(data) ? data.flatMap((one) => entryIn(one) ?? []) : [];
+  let names: Uint8Array | undefined;
+  return (Array.isArray(data) ? (data as unknown[]) : []).flatMap((one) => {
+    if (Array.isArray(one) && one[0] === READERS) names = isBytes(one[1]) ? one[1] : undefined;
+    const entry = entryIn(one);
+    const isNamed = names !== undefined && (entry?.type === 'rumor' || entry?.type === 'reference');
+    return isNamed ? { ...entry, names } : (entry ?? []);
+  });
 }
 
 /** An upper bound on an entry's size on the wire. */
 export function bytesOf(entry: Entry): number {
   if (entry.type === 'poke') return 72 + entry.payload.length;
   if (entry.type === 'again') return 16 + (HALF_ID_BYTES + 1) * entry.ids.length;
-  return entry.type === 'rumor' ? 25 + entry.body.length : 37;
+  const names = namesIn(entry);
+  return (entry.type === 'rumor' ? 25 + entry.body.length : 37) + (names ? 2 * READERS_BYTES + names.length : 0);
 }
 
 /** Divides entries, in order, into lists of at most `maxBytes`. A larger entry stands alone. */

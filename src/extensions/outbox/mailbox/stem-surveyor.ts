@@ -52,6 +52,8 @@ export class StemSurveyor {
   turn(): void {
     const { stems } = this.#app;
     if (stems === undefined || this.#isClosed || this.#surveying !== undefined || this.#isReading) return;
+    // Until `onWatch` has been asked in this run, no pal would count as a proxy.
+    if (this.#port.links.has('ready') && this.#port.writer()?.isAsking === true) return;
     const needs = stems.needs();
     if (needs.has('read') && this.#isRead) {
       if (Math.abs(this.#port.clock.now() - this.#probedMs) < ALIVE_MS) return this.#survey(true);

@@ -225,13 +225,13 @@ export class RumorIntake {
     const absent = new Set<Listed>();
     const resolve = async (entry: Listed): Promise<Listed | 'failed'> => {
       if (entry.type === 'rumor') return entry;
-      const { id, hops, key } = entry;
+      const { id, hops, key, names } = entry;
       const isBody = (body: Uint8Array): boolean => this.#app.isBodyOf(id, body);
       const fetched = this.#app.lacks(id) ? await this.#fetch(source, key, isBody) : undefined;
       if (fetched === 'absent') absent.add(entry);
       if (typeof fetched === 'string') return fetched === 'failed' ? fetched : entry;
       this.#uploads.learn(hexOf(id), key, fetched?.at);
-      return fetched === undefined ? entry : { type: 'rumor', id, hops, body: fetched.body };
+      return fetched === undefined ? entry : { type: 'rumor', id, hops, body: fetched.body, names };
     };
     const resolved = await Promise.all(listed.map(resolve));
     if (!(await before)) return false;

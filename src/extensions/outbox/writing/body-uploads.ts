@@ -90,7 +90,13 @@ export class BodyUploads {
   }
 
   /** Finds a reference that works, and uploads the body only if there is none. @param hops those left at the reader */
-  async list(id: string, body: Uint8Array, hops: number, sessions: readonly KeeperSession[]): Promise<Listing> {
+  async list(
+    id: string,
+    body: Uint8Array,
+    hops: number,
+    sessions: readonly KeeperSession[],
+    lifeMs?: number,
+  ): Promise<Listing> {
     const known = this.#reusable(id);
     if (this.#isOver(id)) return { state: 'over' };
     const states = known === undefined ? [] : await this.#statesOf(id, known.key, sessions);
@@ -99,7 +105,7 @@ export class BodyUploads {
     const kept = known?.upload !== undefined || states.every((state) => state === 'whole') ? known : undefined;
     const key = kept?.key ?? primitives().randomBytes(BODY_KEY_BYTES);
     const lacking = sessions.filter((_, at) => kept === undefined || states[at] !== 'whole');
-    const untilMs = untilOf(hops, this.#port.clock.now());
+    const untilMs = untilOf(hops, this.#port.clock.now(), lifeMs);
     if (lacking.length === 0) {
       if (known !== undefined && known.untilMs < untilMs - DAY_MS) this.references.update(id, { untilMs });
       return { state: 'stored', key };

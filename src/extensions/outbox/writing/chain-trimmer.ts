@@ -4,6 +4,7 @@ import { ITEM_BYTES } from '../../keepers/wire.ts';
 import { HEAD_POKE, OWN_POKE } from '../../../marks/reserved-paths.ts';
 import { revealGap } from '../core/drafts.ts';
 import { MAX_CHAIN_BYTES, type OwnEnvelope, type OwnChain } from '../core/own-chain.ts';
+import { RUMOR_LIFE_MS } from '../core/read-position.ts';
 import { entriesIn } from '../format/entries.ts';
 import { kindIn } from '../format/outbox-keys.ts';
 import type { OutboxPort } from '../outbox-port.ts';
@@ -48,7 +49,13 @@ export class ChainTrimmer {
 
   #shed(context: string, chain: OwnChain, envelopes: readonly OwnEnvelope[], reason: 'quota' | 'size'): void {
     this.#delete(context, chain, envelopes);
-    this.#report(context, envelopes, reason);
+    // A writer never learns what was read, and an event for each old rumor would nearly always be a false alarm.
+    const recentMs = kindIn(context) === 'rumors' ? this.#port.clock.now() - RUMOR_LIFE_MS : 0;
+    this.#report(
+      context,
+      envelopes.filter(({ serial }) => serial > recentMs),
+      reason,
+    );
   }
 
   #delete(context: string, chain: OwnChain, envelopes: readonly OwnEnvelope[]): void {

@@ -14,17 +14,19 @@ export type Listed =
 /** From this size, a request for a body costs less than a copy for each reader and forwarder (our choice). */
 export const BODY_FROM_BYTES = 1_024;
 
+/** @param lifeMs that of the envelope which will list it */
 export async function listed(
   rumor: RumorEntry,
   uploads: BodyUploads,
   sessions: readonly KeeperSession[],
+  lifeMs?: number,
 ): Promise<Listed> {
-  const { id, hops, body } = rumor;
+  const { id, hops, body, names } = rumor;
   // A version is always a body, so that its uploader can erase it while the forwarders are away.
   if (body.length < BODY_FROM_BYTES && !isVersion(body)) return { state: 'stored', entry: rumor };
-  const listing = await uploads.list(hexOf(id), body, hops, sessions);
+  const listing = await uploads.list(hexOf(id), body, hops, sessions, lifeMs);
   return 'key' in listing
-    ? { state: listing.state, entry: { type: 'reference', id, hops, key: listing.key } }
+    ? { state: listing.state, entry: { type: 'reference', id, hops, key: listing.key, names } }
     : listing;
 }
 

@@ -1,0 +1,70 @@
+/** Blocks, readers' names, `onWatch` and a message's life, with the previous release as friend, device or relay. */
+import { expect, test } from '@jest/globals';
+import { refuse } from '../../src/index.ts';
+import { Village } from '../extensions/outbox/village.ts';
+import { chatOf } from './apps.ts';
+import { BOTH_ROLES, MixedNetwork, today } from './mixed-network.ts';
+
+const previous = BOTH_ROLES[0]![2];
+
+test('a block ends her item at a friend on the previous release, and at his friend', async () => {
+  const network = new MixedNetwork();
+  const ann = await network.device(today, 'Ann');
+  const [bob, cat] = [await network.device(previous, 'Bob'), await network.device(previous, 'Cat')];
+  for (const other of [ann, cat]) await network.befriend(bob, other);
+  const [atAnn, atBob, atCat] = [await chatOf(ann, { hops: 2 }), await chatOf(bob), await chatOf(cat)];
+  await network.settle(atAnn.offer('tent'));
+  expect(atCat.offers()).toEqual({ tent: 'tent' });
+  await network.settle(ann.node.pals.block(bob.id));
+  expect([atAnn.offers(), atBob.offers(), atCat.offers()]).toEqual([{ tent: 'tent' }, {}, {}]);
+});
+
+test.each([
+  ...BOTH_ROLES.map((roles) => ['a link', ...roles] as const),
+  ...BOTH_ROLES.map((roles) => ['outboxes', ...roles] as const),
+])(
+  'over %s, the line of her laptop on %s reaches a friend through her phone on the other',
+  async (route, _, one, other) => {
+    const network = new MixedNetwork();
+    await network.relay(previous);
+    const options = route === 'outboxes' ? { outbox: true, keepers: ['memory://relay'] } : {};
+    const [laptop, bob] = [await network.device(one, 'Ann', options), await network.device(previous, 'Bob')];
+    await network.befriend(laptop, bob);
+    const link = await network.until(laptop.node.me.link({ confirm: () => true }));
+    const phone = await network.device(other, 'phone', { ...options, link });
+    const [onLaptop] = [await chatOf(laptop), await chatOf(phone), await chatOf(bob)];
+    await network.settle();
+    for (const device of [bob, phone]) await device.stop();
+    await network.settle(onLaptop.say('short', 'long'.padEnd(5_000)));
+    if (route === 'outboxes') await laptop.stop();
+    const onPhone = await chatOf(await phone.start());
+    await network.settle();
+    await laptop.stop();
+    const atBob = await chatOf(await bob.start());
+    await network.settle();
+    for (const { got } of [onPhone, atBob]) expect(got.map((line) => line.trim())).toEqual(['short', 'long']);
+    // The laptop has closed with lines that Bob had yet to get.
+    laptop.problems.length = 0;
+  },
+);
+
+test('a friend whom the previous release has accepted is asked about again after the update', async () => {
+  const { village, ann, bob } = await Village.of('ann-bob');
+  await village.visit(ann, () => ann.say('welcome'), { onWatch: () => [] });
+  ann.update({ onWatch: () => refuse('members only') });
+  await village.visit(ann, () => ann.say('for members'));
+  await village.visit(bob);
+  expect(bob.heard).toEqual(['welcome']);
+});
+
+test('her lines wait for months at a relay, and for a friend, on the previous release', async () => {
+  const { village, ann, bob } = await Village.of('ann-bob');
+  ann.update();
+  await village.visit(ann, () => ann.say('short', 'long'.padEnd(5_000)));
+  for (const days of [200, 3]) {
+    await village.skipDays(days);
+    await village.visit(ann);
+  }
+  await village.visit(bob);
+  expect([bob.heard, bob.losses]).toEqual([['short', 'long'], []]);
+});
