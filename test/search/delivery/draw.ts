@@ -28,14 +28,17 @@ const CROWDED = { every: 8, settingPercent: 35, mannerPercent: 55, boundPercent:
 /** Small bounds end many duties early by an excuse, so a third of the seeds have none, and no rare fault. */
 export const isPlain = (seed: number): boolean => seed % 3 === 0;
 
-/** @param leftOut rows that are not drawn, which changes what the seed draws */
-export function draw(seed: number, leftOut: readonly string[] = []): History {
+/**
+ * @param leftOut rows that are not drawn, which changes what the seed draws
+ * @param given settings that the history has in any case
+ */
+export function draw(seed: number, leftOut: readonly string[] = [], given: History['settings'] = {}): History {
   const without = isPlain(seed) ? [...leftOut, ...UNUSUAL] : leftOut;
   const random = seededRandom(`search ${seed}`);
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
   const several = <T>(length: number, all: readonly T[]): T[] => Array.from({ length }, () => pick(all));
   const crowd = isCrowded(seed) ? CROWDED : undefined;
-  const settings: Record<string, unknown> = {};
+  const settings: Record<string, unknown> = { ...given };
   const fits = (name: string): boolean =>
     !without.includes(name) && Object.keys(settings).every((other) => !(other in SETTINGS) || canMeet(name, other));
   const has = (name: string, percent: number): boolean => random.below(100) < percent && fits(name);

@@ -33,7 +33,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'label-takes-nothing-back': {
     fault: 'A friend who has lost a label keeps its items, or still finds them at the relay.',
-    changes: [['extensions/items/core/item-core.ts', 'this.#narrowing.review(address)', NOTHING]],
+    changes: [['extensions/items/core/item-core.ts', 'this.#narrowing.review(address, blockedTo)', NOTHING]],
   },
   'stem-outlives-item': {
     fault: "A withdrawn item's stem stays in its proxy's mailbox.",

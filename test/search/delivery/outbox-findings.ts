@@ -3,8 +3,11 @@ import type { History, Step } from './history.ts';
 import type { PromiseName } from './model/ledger.ts';
 import { STEMS } from './sweep.ts';
 import {
+  ADMITTING_BETWEEN_DEVICES,
   admittingLate,
   alone,
+  BLOCKING_AFTER_POST,
+  BLOCKING_AFTER_WITHDRAWAL,
   GONE_LATE,
   holdingUp,
   longerReach,
@@ -12,12 +15,20 @@ import {
   losingUntaken,
   overflowing,
   SMALL_WINDOW,
+  WRITING_BEFORE_NEWS,
 } from './tables/outbox.ts';
 
 const found = (promise: PromiseName, settings: History['settings'], ...steps: readonly Step[]) => ({
   promise,
   seed: 1,
   settings: { core: true as const, apart: true as const, asleep: true as const, hops: 1 as const, ...settings },
+  steps,
+});
+
+const withItems = (promise: PromiseName, steps: readonly Step[], settings?: History['settings']) => ({
+  promise,
+  seed: 1,
+  settings: { apart: true as const, ...settings },
   steps,
 });
 
@@ -30,6 +41,12 @@ const FORWARDS = { hops: 2 } as const;
 const REACH = longerReach(0);
 
 export const OUTBOX_FINDINGS = {
+  'verdict-lasts-for-good': found('audience', { ...REFUSES, formOfAnn: 'offering' }, { do: 'laterRefusal', by: 'Ann' }),
+  'own-line-expires-early': found('no-needless-loss', {}, { do: 'longAbsence', by: 'Ann', whom: 'Bob' }),
+  'sibling-ignores-readers': withItems('audience', ADMITTING_BETWEEN_DEVICES, { twoDevices: true }),
+  'linked-device-inherits-nothing': withItems('arrives', WRITING_BEFORE_NEWS),
+  'block-takes-heads': withItems('closing', BLOCKING_AFTER_WITHDRAWAL),
+  'block-leaves-items': withItems('audience', BLOCKING_AFTER_POST),
   'take-back-is-final': found('closing', {}, SAYS, BLOCKS),
   'take-back-uncounted': found('closing', { MAX_RUMORS: 64 }, ...overflowing('Ann'), BLOCKS),
   'bar-forgets-outbox': found(

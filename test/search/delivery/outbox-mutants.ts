@@ -4,6 +4,7 @@ import type { Mutant } from './mutants.ts';
 const NOTHING = 'undefined';
 const APP = 'extensions/outbox/apps/attached-app.ts';
 const QUESTION = 'extensions/outbox/apps/watch-question.ts';
+const TRUST = 'extensions/outbox/apps/app-trust.ts';
 const VIEW = 'extensions/outbox/apps/app-view.ts';
 const READER = 'extensions/outbox/reading/outbox-reader.ts';
 const INTAKE = 'extensions/outbox/reading/rumor-intake.ts';
@@ -11,6 +12,36 @@ const WRITER = 'extensions/outbox/writing/app-writer.ts';
 const CURSOR = 'extensions/outbox/core/outbox-cursor.ts';
 
 export const OUTBOX_MUTANTS: Readonly<Record<string, Mutant>> = {
+  'verdict-lasts-for-good': {
+    fault: 'The outbox does not ask `onWatch` again at a start.',
+    rows: ['laterRefusal'],
+    changes: [[WRITER, 'app.answersWatches && app.log === undefined', 'false']],
+  },
+  'own-line-expires-early': {
+    fault: 'An own line leaves the outbox as soon as a forward does.',
+    rows: ['longAbsence'],
+    changes: [[WRITER, 'isOwn || this.app.config?.pass !== false', 'false']],
+  },
+  'sibling-ignores-readers': {
+    fault: "The user's other device forwards a line to whomever it admits.",
+    rows: ['twoDevices'],
+    changes: [['runtime/exchange/named-copies.ts', 'record.kind === READERS', 'false']],
+  },
+  'linked-device-inherits-nothing': {
+    fault: "A friend's linked device does not read the envelopes for that friend.",
+    rows: ['link'],
+    changes: [[TRUST, 'earlier === undefined', 'true']],
+  },
+  'block-takes-heads': {
+    fault: 'A block takes a withdrawal back from the relay.',
+    rows: ['withdraw', 'block'],
+    changes: [[TRUST, '!audiences.isRemoved(peer)', '!audiences.isShutOut(peer)']],
+  },
+  'block-leaves-items': {
+    fault: "A blocked friend keeps the user's items.",
+    rows: ['post', 'block'],
+    changes: [['extensions/items/core/narrowing.ts', 'isDiscreet || reach === 0', 'true']],
+  },
   'take-back-is-final': {
     fault: 'The outbox does not take again what it took back while the app was closed.',
     rows: ['changeClosed'],

@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(SEEDS)('history %i of the core over outboxes keeps every promise', async (seed) => {
+test.each(SEEDS)('history %i over outboxes keeps every promise', async (seed) => {
   expect((await runOrShrink(pool, drawOutbox(seed))).violation).toBeUndefined();
 });
 

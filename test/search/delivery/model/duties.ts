@@ -47,6 +47,7 @@ export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
     if (
       !hadAt ||
       kind === 'item' ||
+      (kind === 'line' && reader.bornAt > claim.message.tick) ||
       waitsForApp(ledger, reader, claim.message) ||
       lacksAnswer(ledger, sender, reader, claim.since) ||
       !sender.policies(claim.since.tick).every(({ friends }) => friends.includes(reader))
@@ -122,6 +123,12 @@ function arrival(ledger: Ledger, reader: Phone, message: Message): Claim | undef
   if (ledger.settings.core) return reader === by ? undefined : coreArrival(ledger, reader, message);
   if (kind === 'line' && reader !== by && reader.bornAt < tick)
     return claim(reader.handled.has(message), openWays(ledger, message, reader, tick, tick, true));
+  // A device that is linked later reads what waits in its friends' outboxes.
+  if (kind === 'line' && reader !== by && reader.backedUpAt === undefined && !ledger.settings.noOutbox)
+    return claim(
+      reader.handled.has(message),
+      openWays(ledger, message, reader, tick, Infinity, true).filter(({ length }) => length === 2),
+    );
   if (kind === 'entry') return claim(entries.includes(message), waysAt(Infinity));
   if (about?.by.person === reader.person && isLive(ledger, itemOf(message)))
     return claim(
@@ -220,6 +227,10 @@ function ending(ledger: Ledger, reader: Phone, item: Message): Claim | undefined
   const last = ledger.messages.find(({ key, isLast }) => isLast && key === item.key);
   if (last) return claim('can-withdraw', item, `after the ${last.state} ${last.name}`);
   const policies = policiesOf(ledger, author, Infinity);
+  // A further hop, or a proxy, can bring an item back to a blocked person.
+  const isBlocked = policies.length > 0 && policies.every((one) => lists(one, 'blocked', reader.person));
+  if (isBlocked && item.isForFriends && !ledger.settings.pass && reader.handled.get(item) === item.by)
+    return claim('audience', item, 'despite a block');
   const hasLostLabel =
     author !== reader.person &&
     policies.length > 0 &&

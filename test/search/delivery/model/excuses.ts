@@ -67,6 +67,18 @@ const hasAddedObsolete = (phone: Phone, friend: Phone): boolean =>
     ({ name, peer, tick }) => name === 'pal-obsolete' && peer?.person === friend.person && tick > peer.lostAt,
   );
 
+/** Whether the author has put a line into a working outbox for this device's person, and had no link to them. */
+function waitsInOutbox({ ledger, message: { by, tick }, reader }: Duty, phone: Phone): boolean {
+  const { noOutbox, pass } = ledger.settings;
+  const hasMet = by.reports.some(
+    ({ name, peer, tick: at }) =>
+      name === 'link-up' && peer?.person === phone.person && at > (by.starts.findLast((start) => start < tick) ?? 0),
+  );
+  const isFriend = by.policies(tick).every((policy) => lists(policy, 'friends', phone.person));
+  const isPlain = !noOutbox && !pass && ledger.relayChangedAt === 0 && !by.isLost;
+  return isPlain && phone === reader && phone.person !== by.person && isFriend && !hasMet;
+}
+
 const ROWS = {
   ...CORE_EXCUSES,
   'pushed-out': {
@@ -144,13 +156,13 @@ const ROWS = {
     class: 'choice',
     isCore: true,
     manual: '`stranded`, at the unblock',
-    // An item or a call is due again after the unblock.
+    // An item or a call is due again after the unblock, and an ending passes a block.
     applies(duty, { way }) {
       const { ledger, since, promise, message } = duty;
       const from = promise === 'arrives' && /item|entry/.test(message.kind) ? Infinity : since.tick;
       const hasBlocked = (person: Person): boolean =>
         policiesOf(ledger, person, from).some((policy) => way.some((other) => lists(policy, 'blocked', other)));
-      return duty.source === undefined && way.some(hasBlocked) && !lacksCount(duty, way);
+      return promise === 'arrives' && duty.source === undefined && way.some(hasBlocked) && !lacksCount(duty, way);
     },
   },
   unblocked: {
@@ -219,14 +231,16 @@ const ROWS = {
       ),
   },
   'new-device': {
-    class: 'limit',
-    manual: 'A new device gets no plain message that a friend wrote or forwarded before hearing of that device.',
+    class: 'inherent',
+    manual:
+      'A further device gets no message that has left its sender for good before the sender hears of that device.',
     applies: (duty, { phones, way }) =>
       isLine(duty) &&
       phones.some(
         (phone) =>
           phone !== duty.message.by &&
           !inherits(duty, way, phone) &&
+          !waitsInOutbox(duty, phone) &&
           mayCarry(duty, phone) &&
           phone.bornAt > duty.ledger.beganAt &&
           isUnknown(duty, phone, phones),
@@ -234,7 +248,7 @@ const ROWS = {
   },
   'carrier-removed': {
     class: 'limit',
-    manual: 'If that one is lost and Ann removes it, the linked one gets `missed`',
+    manual: 'They get `missed` for its plain messages that they had not read.',
     isTold: true,
     applies: (duty, { phones }) =>
       lostCarriers(duty, phones).length > 0 &&
@@ -245,7 +259,8 @@ const ROWS = {
   },
   'carrier-lost': {
     class: 'inherent',
-    manual: "A linked device gets no earlier plain messages, since Ann's other device handles those.",
+    manual:
+      'A further device gets no message that has left its sender for good before the sender hears of that device.',
     applies: (duty, { phones, way }) => lostCarriers(duty, phones).some((lost) => !leavesTrace(duty, way, lost)),
   },
   'writer-lost': {

@@ -3,7 +3,7 @@ import { isSigned } from '../tables/core.ts';
 import { mayHaveLine, offers, wasDurable } from './core-reach.ts';
 import { excuseOfLapse, judgeLapse } from './lapses.ts';
 import type { Choice, Ledger, Message } from './ledger.ts';
-import { lists, type Phone, type Report } from './phone.ts';
+import { lists, type Phone, type Policy, type Report } from './phone.ts';
 import { policiesOf, waysBetween } from './reach.ts';
 
 /** A handler gets a message. @param isAgain whether the app's saved state has it already */
@@ -176,6 +176,7 @@ function maySend(ledger: Ledger, sender: Phone, reader: Phone, message: Message,
   if (sender.person === reader.person) return true;
   const isAuthor = sender.person === message.by.person;
   if (message.isForFriends && !isAuthor) return false;
+  if (isAuthor && isForEarlierFriends(ledger, message, reader)) return false;
   const synced = sender.syncs.findLast((at) => at < readAt && at > ledger.relayChangedAt) ?? 0;
   const isEnd = (next: Message): boolean =>
     next.by === sender && next.tick < synced && message.tick > sender.rolledBackAt;
@@ -194,6 +195,22 @@ function maySend(ledger: Ledger, sender: Phone, reader: Phone, message: Message,
           !policy.blocked.includes(reader) &&
           (!isAuthor || !message.isForFamily || lists(policy, 'family', reader.person)),
       )
+  );
+}
+
+/** A line is for the people of its call, also on the author's other device, unless a friend has brought it there. */
+function isForEarlierFriends({ settings, choices }: Ledger, line: Message, { person }: Phone): boolean {
+  const { kind, by, tick, holders } = line;
+  const hasAdded = choices.some(
+    (one) => one.by === by && one.whom === person && one.list === 'friends' && one.tick < tick,
+  );
+  const admits = (policy: Policy): boolean =>
+    !lists(policy, 'blocked', person) && (lists(policy, policy.tell, person) || (hasAdded && policy.tell !== 'family'));
+  const mayReturn =
+    by.policies(tick).some(({ hops }) => hops > 2) &&
+    [...holders.keys()].some((one) => ![person, by.person].includes(one.person));
+  return (
+    kind === 'line' && !settings.pass && !settings.operators && !mayReturn && !by.policies(tick, tick).some(admits)
   );
 }
 

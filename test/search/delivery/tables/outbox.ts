@@ -138,4 +138,44 @@ export const OUTBOX_SCENES: readonly Scene[] = [
     settings: SMALL_WINDOW,
     steps: steps(by, whom),
   })),
+  (by) => ({ settings: refusing(by), steps: [{ do: 'laterRefusal', by }] }),
+  (by, whom) => ({ steps: [{ do: 'longAbsence', by, whom }] }),
+];
+
+const says = (by: Person, device = 0): Step => comes(by, { do: 'say', device });
+/** Ann writes on one device while Bob is blocked, unblocks him, and opens her other device. */
+export const ADMITTING_BETWEEN_DEVICES: readonly Step[] = [
+  comes('Ann', { do: 'block', whom: 'Bob', device: 0 }),
+  says('Ann'),
+  comes('Ann', { do: 'block', whom: 'Bob', device: 0 }),
+  comes('Ann', { device: 1 }),
+  comes('Bob'),
+];
+/** Bob writes before he has heard of Cat's further device. */
+export const WRITING_BEFORE_NEWS: readonly Step[] = [
+  comes('Cat'),
+  says('Bob'),
+  { do: 'link', by: 'Cat' },
+  comes('Bob'),
+  comes('Cat', { device: 1 }),
+];
+export const BLOCKING_AFTER_POST: readonly Step[] = [
+  comes('Ann', { do: 'post', to: 'friends', device: 0 }),
+  comes('Bob'),
+  comes('Ann', { do: 'block', whom: 'Bob', device: 0 }),
+];
+export const BLOCKING_AFTER_WITHDRAWAL: readonly Step[] = [
+  comes('Ann', { do: 'post', device: 0 }),
+  comes('Bob'),
+  comes('Cat'),
+  comes('Ann', { do: 'withdraw', device: 0 }),
+  comes('Ann', { do: 'block', whom: 'Bob', device: 0 }),
+];
+
+/** For the seeds with second devices or `pass`, which run the app with items. */
+export const WHOLE_SCENES: readonly (readonly Step[])[] = [
+  ADMITTING_BETWEEN_DEVICES,
+  WRITING_BEFORE_NEWS,
+  BLOCKING_AFTER_POST,
+  BLOCKING_AFTER_WITHDRAWAL,
 ];

@@ -140,7 +140,7 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
 export type CoreStepName =
   | ('farewell' | 'quit' | 'closeAtLine' | 'tick' | 'crashLoop' | 'deal' | 'misuse' | 'batch' | 'otherNetwork')
   | ('changeClosed' | 'outboxOff' | 'refusedInvite' | 'approve' | 'closeInUpload')
-  | ('approveAndQuit' | 'script' | 'secondVerdict' | 'stuck' | 'hearAll');
+  | ('approveAndQuit' | 'script' | 'secondVerdict' | 'laterRefusal' | 'longAbsence' | 'stuck' | 'hearAll');
 
 /** With the steps that only `--core` and `--outbox` draw. */
 export const KINDS: Readonly<Record<Step['do'], Kind>> = {
@@ -162,6 +162,8 @@ export const KINDS: Readonly<Record<Step['do'], Kind>> = {
   approveAndQuit: { needs: 'nothing', run: lone.approveAndQuit },
   script: { needs: 'nothing', run: lone.script },
   secondVerdict: { needs: 'nothing', run: lone.secondVerdict },
+  laterRefusal: { needs: 'nothing', run: lone.laterRefusal },
+  longAbsence: { needs: 'nothing', run: lone.longAbsence },
   stuck: { needs: 'nothing', run: lone.stuck },
   hearAll: { needs: 'nothing', run: lone.hearAll },
 };

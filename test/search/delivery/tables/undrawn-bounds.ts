@@ -20,6 +20,10 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'delivery-cursor MAX_READ_AHEAD',
     'event-place MAX_COUNT MAX_PAUSE_MS',
   ],
+  'It covers the most peers, or the full windows of four devices. The search has fewer of both.': [
+    'named-copies MAX_NAMED_COPIES',
+    'reader-names MAX_NAMES',
+  ],
   'It concerns the members of a room, private lines or requests, which enter no log. The search of reach runs those.': [
     'asker MAX_OPEN_REQUESTS MAX_RUNNING_PER_PEER',
     'line-queue MAX_LINE_AGE_MS',
@@ -220,7 +224,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
   ],
   'It ends what a relay keeps, and the writer uploads again whatever is still due.': [
     'changes OPEN_BOX_MS',
-    'drafts STANDING_MS',
+    'read-position STANDING_MS',
     'wire UNUSED_STORE_MS',
   ],
   'It refuses an edit of a store or a class before it is saved, with an error or `call-rejected`.': [

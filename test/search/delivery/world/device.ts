@@ -63,6 +63,8 @@ export class Device extends Computer {
   version: Version = 'whole';
   /** At the next start, its handler never returns. */
   hangs = false;
+  /** What `onWatch` says from the start of each run. */
+  verdict: CoreApp['verdict'];
   /** Whether its handler ends the process at a line. */
   diesAt: ((line: Message) => boolean) | undefined;
   backup: { readonly file: Backup; readonly tick: number } | undefined;
