@@ -1,5 +1,6 @@
 /** The public interface of the `tabNode` of `hearsay`. Types only. */
 import type { Agent } from '../base/agent.ts';
+import type { Me } from '../extensions/devices/me-types.ts';
 import type { StateHistory } from '../extensions/replicas/layer/state-history.ts';
 import type {
   CoreTabApp,
@@ -28,6 +29,8 @@ export interface TabNode extends Pick<CoreTabNode, 'id' | 'pals' | 'people$' | '
    * @throws HearsayError `HEARSAY_BAD_CONFIG`, also for any other agent
    */
   run<A extends Agent>(name: string, agent: A, options?: TabRunOptions): TabAppOf<A>;
+  /** `node.me.remove`, which keeps its place among the apps' messages as the calls of {@link pals} do. @beta */
+  readonly me: Pick<Me, 'remove'>;
   /** Web Push for this browser profile. @beta */
   readonly notifications: TabNotifications;
   /**
@@ -38,7 +41,14 @@ export interface TabNode extends Pick<CoreTabNode, 'id' | 'pals' | 'people$' | '
    *   opened after 120 s, `HEARSAY_NOT_SUPPORTED` outside a page, and the errors of `createNode`
    * @example const link = await tab.use((node) => node.pals.invite());
    */
-  use<T>(work: (node: LentNode<HearsayNode>) => T | PromiseLike<T>): Promise<T>;
+  use<T>(work: (node: LentNode<HearsayNode> & LentMe) => T | PromiseLike<T>): Promise<T>;
+}
+
+interface LentMe {
+  readonly me: {
+    /** @deprecated Call `tab.me.remove`. */
+    readonly remove: never;
+  };
 }
 
 /** The options of {@link TabNode.run}. @category Basics */

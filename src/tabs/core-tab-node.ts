@@ -20,6 +20,7 @@ export const CORE_TAB: TabParts = {
   },
   startApp: (node, { name, agent }) => node.run(name, agent),
   mayBeSyncing: () => false,
+  trustCalls: [],
   additionOf: () => undefined,
 };
 

@@ -9,20 +9,26 @@ import type { Holder } from './roving-app.ts';
 
 type Warner = Pick<Holder, 'warnOfLent'>;
 
-const NARROWING: ReadonlySet<PropertyKey> = /* @__PURE__ */ new Set(['block', 'part', 'uninvite']);
+const NARROWING = ['pals.block', 'pals.part', 'pals.uninvite'];
 
-export function lentNode(node: GossipNode, holder: Warner): GossipNode {
-  const pals = new Proxy(node.pals, {
-    get(target, name) {
-      const member: unknown = Reflect.get(target, name);
-      if (typeof member !== 'function') return member;
-      return (...given: unknown[]): unknown => {
-        if (NARROWING.has(name)) holder.warnOfLent(`node.pals.${String(name)}`, `tab.pals.${String(name)}`);
-        return Reflect.apply(member, target, given);
-      };
-    },
-  });
-  return Object.defineProperty(variantOf(node, {}), 'pals', { get: () => pals });
+export function lentNode(node: GossipNode, holder: Warner, added: readonly string[]): GossipNode {
+  const calls = [...NARROWING, ...added];
+  const lent = variantOf(node, {});
+  for (const part of new Set(calls.map((call) => call.split('.')[0]!))) {
+    const watched = new Proxy(Reflect.get(node, part) as object, {
+      get(target, name) {
+        const member: unknown = Reflect.get(target, name);
+        if (typeof member !== 'function') return member;
+        const call = `${part}.${String(name)}`;
+        return (...given: unknown[]): unknown => {
+          if (calls.includes(call)) holder.warnOfLent(`node.${call}`, `tab.${call}`);
+          return Reflect.apply(member, target, given);
+        };
+      },
+    });
+    Object.defineProperty(lent, part, { get: () => watched });
+  }
+  return lent;
 }
 
 export function lentApp(app: CoreApp, holder: Warner): CoreApp {

@@ -1,5 +1,5 @@
 /**
- * The calls of `tab.pals`, as data. They have a stash of their own, which the tab with the node reads before any app
+ * The calls of `tab.pals`, and those that an entry point adds, as data. They have a stash of their own, which the tab with the node reads before any app
  * starts. The stash of each app names them too, in their places among its messages. A receipt makes each happen once.
  */
 import { expect } from '../base/errors.ts';
@@ -11,9 +11,13 @@ import type { Stash, TabPals, Tabs } from './tab-types.ts';
 
 const METHODS: readonly (keyof TabPals)[] = ['meet', 'part', 'block', 'unblock', 'uninvite'];
 
+/** A further call that narrows trust: a member of the node, and its method. */
+export type AddedCall = `${string}.${string}`;
+
 export interface TrustChangesPort {
+  readonly added: readonly AddedCall[];
   /** @param isOwn whether it stems from this page. Otherwise it precedes all of this page's work */
-  run(work: (node: GossipNode) => Promise<void>, change: Change, isOwn: boolean): Promise<void>;
+  run(work: (node: GossipNode) => Promise<unknown>, change: Change, isOwn: boolean): Promise<unknown>;
   hasWaitingUse(): boolean;
   /** Another page's change has been refused. */
   failed(error: Error): void;
@@ -31,7 +35,7 @@ export class TrustChanges {
     this.#tabs = tabs;
     this.#stash = tabs?.stashOf('trust');
     this.#port = port;
-    const methods = METHODS.map((method) => [method, (...given: unknown[]) => this.#call(method, given)]);
+    const methods = METHODS.map((method) => [method, (...given: unknown[]) => this.call(method, given)]);
     this.facade = Object.freeze(Object.fromEntries(methods)) as TabPals;
   }
 
@@ -58,29 +62,31 @@ export class TrustChanges {
     this.#stash?.put({ edits: [], calls: [...inherited.values(), ...own.values()].map(changeEntryOf) });
   }
 
-  async #call(method: string, given: readonly unknown[]): Promise<void> {
+  async call(method: string, given: readonly unknown[]): Promise<unknown> {
     // In JSON, a missing argument would become `null`.
     const args = copyPlain(given.slice(0, given.findLastIndex((one) => one !== undefined) + 1)) as unknown[];
     expect(isJson(args), method, 'to get ids, labels, links and flags', 'other data');
-    await this.#make({ id: newId(), method, args }, true);
+    return this.#make({ id: newId(), method, args }, true);
   }
 
-  async #make(change: Change, isOwn: boolean): Promise<void> {
+  async #make(change: Change, isOwn: boolean): Promise<unknown> {
     const { id, method, args } = change;
     const unsaved = isOwn ? this.#unsaved.own : this.#unsaved.inherited;
     // Another tab may make the change while this one sleeps, and so ahead of a `use` that would undo it.
     const isBehindUse = isOwn && this.#port.hasWaitingUse();
-    const work = async (node: GossipNode): Promise<void> => {
-      const { pals } = implementationOf(node) as GossipNode;
-      const name = METHODS.find((one) => one === method);
-      if (name === undefined || (!isBehindUse && this.#tabs?.receipts.has(id) === true)) return;
-      await Reflect.apply(pals[name], pals, args);
+    const work = async (node: GossipNode): Promise<unknown> => {
+      const isKnown = [...METHODS, ...this.#port.added].some((one) => one === method);
+      if (!isKnown || (!isBehindUse && this.#tabs?.receipts.has(id) === true)) return undefined;
+      const [member, name] = (method.includes('.') ? method.split('.') : ['pals', method]) as [string, string];
+      const target = Reflect.get(implementationOf(node), member) as Record<string, (...given: unknown[]) => unknown>;
+      const result = await target[name]!(...args);
       this.#tabs?.receipts.add(id);
+      return result;
     };
     unsaved.set(id, change);
     if (this.#tabs?.mayEnd === true) this.stash();
     try {
-      await this.#port.run(work, change, isOwn);
+      return await this.#port.run(work, change, isOwn);
     } finally {
       unsaved.delete(id);
       if (this.#stash?.isEmpty === false) this.stash();

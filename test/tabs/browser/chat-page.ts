@@ -18,7 +18,7 @@ import { bundle, serve } from '../../browser/web-server.ts';
 
 const PAGE = `
   import * as rxjs from 'rxjs';
-  import { configure, defineMarks, handlers, tabNode, withGossip } from 'hearsay';
+  import { configure, createNode, defineMarks, handlers, tabNode, withGossip } from 'hearsay';
   const chat = { send() {}, receive() {} };
   const marks = defineMarks({ line: { schema: String, repeat: true } });
   const wrap = (options) =>
@@ -33,7 +33,7 @@ const PAGE = `
     opening: () => withGossip({ onInit: () => ((globalThis.inits += 1), configure({ tell: 'anybody' })) }, { marks }),
   };
   console.warn = (text) => printed.push(text);
-  Object.assign(globalThis, { chat, rxjs, reports: [], printed: [], inits: 0, options: { name: 'Ann' } });
+  Object.assign(globalThis, { chat, createNode, rxjs, reports: [], printed: [], inits: 0, options: { name: 'Ann' } });
   globalThis.run = (dir, form, name = 'chat') => {
     globalThis.tab = tabNode({ dir, ...options });
     globalThis.app = tab.run(name, FORMS[form]());
@@ -46,6 +46,7 @@ export type Form = 'handlers' | 'debounced' | 'delayed' | 'noTarget' | 'marks' |
 /** The globals of the page. */
 export interface ChatPage {
   readonly chat: { send(text: string): void };
+  readonly createNode: typeof createNode;
   readonly tab: TabNode;
   readonly app: TabGossipApp;
   readonly reports: Pick<AgentEvent, 'name' | 'value' | 'count'>[];
