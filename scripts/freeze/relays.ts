@@ -135,7 +135,7 @@ async function writeGroup(nodes: Nodes, library: RelayLibrary, minor: number) {
     await nodes.stop(host);
   }
   const link = minor >= 5 ? await home.invite({ for: 'Dad' }) : undefined;
-  await home.remove(home.people.find(({ name }) => name === 'Cat')!.id, { now: true });
+  await home.remove(home.people.find(({ name }) => name === 'Cat')!.id);
   const plan = planOf(library, home);
   plan.insert(0, 'Only the relay has this');
   await home.send('under the new key');

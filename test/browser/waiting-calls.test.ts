@@ -62,7 +62,7 @@ const CALLS = {
     return async () => expect(await noteAt(family, await family.opener(link))).toBe(WORDS);
   },
   async 'me.remove'({ ann, phone, cat }: Cast) {
-    await ann.node.me.remove(phone.identity.id, { now: true });
+    await ann.node.me.remove(phone.identity.id);
     return async () => expect(await cat.visit(async () => cat.person('Ann').devices)).toEqual([ann.identity.id]);
   },
   async 'me.backup'({ family, ann }: Cast) {

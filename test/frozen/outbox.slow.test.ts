@@ -180,7 +180,7 @@ test("the items that 0.8 has written for a friend's removed device are not repor
   const devices = () => ann.pals.mutuals().toSorted();
   await expectSoon(devices, [bob.id, phone.id].sort());
   await nodes.stop('bob');
-  await phone.me.remove(bob.id, { now: true });
+  await phone.me.remove(bob.id);
   await expectSoon(devices, [phone.id]);
 
   const missed: string[] = [];

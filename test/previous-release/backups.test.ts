@@ -58,7 +58,7 @@ describe.each(BOTH_ROLES)('a backup of %s, restored by the other', (_, one, othe
     const phone = await network.page(other, 'phone', { ...options, backup });
     const restored = await chatOf(phone);
     await network.settle();
-    await network.settle(phone.node.me.remove(ann.id, { now: true }));
+    await network.settle(phone.node.me.remove(ann.id));
     await network.settle(restored.app.withdraw('offer', 'bike'));
     expect([phone.node.pals.blocked(), restored.got]).toEqual([[PEST], ['are you there?']]);
     expect([atBob.offers(), bob.node.pals.mutuals()]).toEqual([{ desk: 'desk' }, [phone.id]]);

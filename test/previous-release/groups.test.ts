@@ -93,7 +93,7 @@ describe.each(BOTH_ROLES)('a group that Ann founds on %s, with members on the ot
         await network.settle();
         await member.stop();
       }
-      await network.settle(atAnn.remove(cat.id, { now: true }));
+      await network.settle(atAnn.remove(cat.id));
       await network.settle(sendPhoto(atAnn));
       await ann.stop();
       expect(ann.problems.splice(0)).toMatchObject([{ name: 'unheard' }]);

@@ -83,7 +83,7 @@ describe.each(BOTH_ROLES)("Ann's laptop on %s, with her phone and her friend on 
   test('the phone removes the lost laptop from the friendship and from the group', async () => {
     const { network, laptop, phone, bob, atBob } = await linked();
     await laptop.stop();
-    const stillThere = await network.until(phone.node.me.remove(laptop.id, { now: true }));
+    const stillThere = await network.until(phone.node.me.remove(laptop.id));
     await network.settle();
     expect([[...stillThere], bob.node.pals.mutuals()]).toEqual([[], [phone.id]]);
     expect(atBob.people.find(({ name }) => name === 'Ann')?.devices).toContain(phone.id);

@@ -75,7 +75,7 @@ export const devices: Scene = {
     const annsDevices = (): number => atBob.people.find(({ me }) => !me)!.devices.length;
     await until(() => annsDevices() === 3);
     await nodes.stop('ann-tablet');
-    await ann.node.me.remove(tablet.id, { now: true });
+    await ann.node.me.remove(tablet.id);
     await until(() => annsDevices() === 2);
     await ann.lines.app.poke('gossip-config', { hops: 2, tell: minor >= 3 ? { label: 'family' } : 'targets' });
     if (minor >= 3) await ann.node.pals.block((await nodes.start('mal')).id);

@@ -38,7 +38,7 @@ export const joins: Scene = {
     if (minor >= 4)
       (await nodes.start('bob')).accept(link, { wait: true, ...limits } as AcceptOptions).catch(() => undefined);
     await atCat.send('goodbye');
-    await atCat.leave({ now: true });
+    await atCat.leave();
     await settle();
     await nodes.stopAll();
     return { anyMember };

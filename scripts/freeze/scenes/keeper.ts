@@ -109,7 +109,7 @@ export const rotation: Scene = {
     await until(() => atBob.people.length === 3 && isKept(atAnn) && isKept(atBob));
     await settle();
     await nodes.stop('bob', 'kim', 'mal');
-    await atAnn.remove(mal.id, { now: true });
+    await atAnn.remove(mal.id);
     await atAnn.send('under the new key');
     await nodes.stopAll();
     return {};

@@ -83,7 +83,7 @@ export const upgrades: Scene = {
     if (hasLeft) {
       const left = await bob.group('left');
       await left.send('goodbye');
-      await left.leave({ now: true });
+      await left.leave();
     }
     const phone = await nodes.start('bob-phone', { link: await bob.me.link({ confirm: () => true }) });
     const groups: Record<string, FrozenUpgrades['groups'][string]> = {};

@@ -144,7 +144,7 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
         person: text,
         unfriend: z.literal(true).optional(),
       }),
-      z.strictObject({ type: z.literal('leave'), successor: text.nullish() }),
+      z.strictObject({ type: z.literal('leave'), successor: text.nullish(), force: z.boolean().optional() }),
       roleChange,
     ]),
   }),

@@ -15,16 +15,16 @@ import type { PalsHandle } from '../../pals/pals-handle.ts';
 export async function removeMember(
   group: Pick<Group, 'remove' | 'people'>,
   person: PeerId,
-  now: boolean,
+  force: boolean,
   pals?: PalsHandle,
 ): Promise<readonly string[]> {
   const devices = group.people.find(({ id, me }) => id === person && !me)?.devices ?? [];
-  const away = await orAway(group.remove(person, { now }));
+  const away = await orAway(group.remove(person, { force }));
   if (away.length === 0) for (const device of devices) if (pals?.targets().includes(device)) await pals.part(device);
   return away;
 }
 
-/** @returns the names of the offline members if they made the call fail; empty on success */
+/** @returns the names of the offline members, or of the unsent data, that made the call fail; empty on success */
 export async function orAway(call: Promise<void>): Promise<readonly string[]> {
   try {
     await call;
@@ -37,7 +37,7 @@ export async function orAway(call: Promise<void>): Promise<readonly string[]> {
 }
 
 export async function removeDevice(me: Me, device: PeerId): Promise<RemovalReport> {
-  const result = await me.remove(device, { now: true });
+  const result = await me.remove(device);
   const { unread, mayBeInNewerGroups, backups } = result;
   return { stillThere: [...result], unread, mayBeInNewerGroups, backups };
 }

@@ -58,17 +58,23 @@ export function changeRole(group: Group, change: RoleChange): Promise<readonly s
   return inEverydayWords(orAway(perform(group, change)));
 }
 
-/** @param successor the next owner, if the owner leaves and names one */
-export function leaveGroup(group: Group, everywhere: boolean, successor: string | null | undefined): Promise<void> {
-  return inEverydayWords(
-    group.leave({ everywhere, successor: typeof successor === 'string' ? peerId(successor) : successor }),
-  );
+export interface LeaveRequest {
+  /** The next owner, if the owner leaves and names one. */
+  readonly successor?: string | null | undefined;
+  readonly force?: boolean | undefined;
+}
+
+/** @returns the names of the unsent data, or of the offline members, that prevented it; empty on success */
+export function leaveGroup(group: Group, everywhere: boolean, request: LeaveRequest): Promise<readonly string[]> {
+  const { successor, force = false } = request;
+  const heir = typeof successor === 'string' ? peerId(successor) : successor;
+  return inEverydayWords(orAway(group.leave({ everywhere, force, successor: heir })));
 }
 
 async function perform(group: Group, change: RoleChange): Promise<void> {
   switch (change.type) {
     case 'role':
-      return group.setRole(peerId(change.person), change.role, { now: change.now || change.role !== 'reader' });
+      return group.setRole(peerId(change.person), change.role, { force: change.now });
     case 'inviters':
       return group.setInviters(change.inviters);
     case 'hand-over':

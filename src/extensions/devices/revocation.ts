@@ -260,11 +260,8 @@ export class Revocation {
       );
   }
 
-  /**
-   * Removes a lost device from the device group and all others. Returns those in which it is still a member.
-   * @param onWait called if keepers take time
-   */
-  async remove(lost: PeerId, isUrgent: boolean, isFinal: boolean, onWait: () => void): Promise<RemovalResult> {
+  /** Removes a lost device from the device group and all others. Returns those in which it is still a member. */
+  async remove(lost: PeerId, isFinal: boolean): Promise<RemovalResult> {
     const all = await this.#port.groups.openAll();
     const open = all.flatMap((group) => group.handle ?? []);
     const device = this.#port.nameOf(lost);
@@ -272,10 +269,7 @@ export class Revocation {
       [this.#port.handle, ...open],
       () => [lost],
       async (withhold) => {
-        const unread = await this.#catchUp(open, lost, isUrgent, isFinal, () => {
-          withhold();
-          onWait();
-        });
+        const unread = await this.#catchUp(open, lost, isFinal, withhold);
         const failed = await this.#removeEverywhere(all, lost, isFinal);
         // Its last backup may be the user's only one, so only the user ends it.
         const backups = this.backups.filter(({ by }) => by === lost).map(({ id, atMs }) => ({ id, device, atMs }));
@@ -353,37 +347,24 @@ export class Revocation {
   /**
    * Catches up on the last messages and invites of a lost device.
    * @returns the names of the groups with a keeper that could not be read
-   * @throws HearsayError `HEARSAY_UNREACHABLE` if somebody who may know more is offline, unless it is urgent
    */
-  async #catchUp(
-    open: readonly DeviceGroup[],
-    lost: PeerId,
-    isUrgent: boolean,
-    isFinal: boolean,
-    onWait: () => void,
-  ): Promise<string[]> {
+  async #catchUp(open: readonly DeviceGroup[], lost: PeerId, isFinal: boolean, onWait: () => void): Promise<string[]> {
     const { handle } = this.#port;
     const results = await Promise.all(
       [handle, ...open].map(async (group) => {
         // The lost device may be in a group without this device having heard of it yet.
         const isIn = (): boolean => group.shell.members.isIn(lost);
         const devices = (): readonly PeerId[] => (isIn() ? [lost] : []);
-        const members = group.barrier.unheard(devices, isUrgent || !isIn());
+        const members = group.barrier.unheard(devices, true);
         const unheard = await group.barrier.beforeCut(members, isFinal ? undefined : devices, onWait);
         // The device group has no other people, and nobody's work.
-        return isIn() && group !== handle && unheard.names.length > 0 ? { group, ...unheard } : [];
+        return isIn() && group !== handle ? { group, ...unheard } : [];
       }),
     );
-    const silent = results.flat();
-    if (isUrgent) for (const { group, ...unheard } of silent) group.barrier.decide(lost, unheard, true);
-    if (isUrgent || silent.length === 0)
-      return silent.flatMap(({ group, keepers }) => (keepers.length > 0 ? group.name : []));
-    const names = silent.map(({ group, names: away }) => `${away.join(', ')} in "${group.name}"`).join('; ');
-    throw new HearsayError('HEARSAY_UNREACHABLE', {
-      field: 'id',
-      message: `Not everybody is online: ${names}. Messages and invites of the lost device that only they have seen would be deleted. Try again later, or remove it all the same with { now: true }.`,
-      value: silent.map(({ group }) => group.name),
-    });
+    const cuts = results.flat();
+    for (const { group, ...unheard } of cuts)
+      group.barrier.decide(lost, unheard, isFinal ? 'revocation' : 'removal', true);
+    return cuts.flatMap(({ group, keepers }) => (keepers.length > 0 ? group.name : []));
   }
 }
 

@@ -46,7 +46,7 @@ export const command: z.ZodType<PageCommand, unknown> = z.discriminatedUnion('do
   }),
   z.strictObject({ do: z.literal('may-remove'), group: inGroup, peer }),
   z.strictObject({ do: z.literal('mute'), group: inGroup, peer, on: z.boolean() }),
-  z.strictObject({ do: z.literal('leave'), group: inGroup, successor: peer.nullish() }),
+  z.strictObject({ do: z.literal('leave'), group: inGroup, successor: peer.nullish(), force: z.boolean().optional() }),
   z.strictObject({ do: z.literal('roles'), group: inGroup, change: roleChange }),
   z.strictObject({ do: z.literal('revoke'), id }),
   z.strictObject({ do: z.literal('rename'), name: z.string().trim().min(1).max(MAX_NAME) }),

@@ -220,7 +220,7 @@ export class NodeBackend implements PageSource {
         return leaveGroup(
           group,
           group.people.some(({ me }) => me),
-          command.successor,
+          command,
         );
       case 'roles':
         return changeRole(group, command.change);

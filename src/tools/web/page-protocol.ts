@@ -197,7 +197,12 @@ export type PageCommand =
   /** Hides somebody's messages on all of the user's devices, or shows them again. */
   | { readonly do: 'mute'; readonly group: string; readonly peer: string; readonly on: boolean }
   /** Leaves a group with all of the user's devices. Its owner may name a `successor`. */
-  | { readonly do: 'leave'; readonly group: string; readonly successor?: string | null | undefined }
+  | {
+      readonly do: 'leave';
+      readonly group: string;
+      readonly successor?: string | null | undefined;
+      readonly force?: boolean | undefined;
+    }
   /** Changes roles. Like `remove`, it may answer with the names of offline members instead. */
   | { readonly do: 'roles'; readonly group: string; readonly change: RoleChange }
   /** Revokes a backup. Answers with the groups to which the backup still gives access. */

@@ -50,7 +50,7 @@ const commands = {
   pals: ([method, ...given]) => node.pals[method](...given),
   configure: (change) => app.configure(change),
   backup: () => node.me.backup(),
-  remove: (device) => node.me.remove(device, { now: true }),
+  remove: (device) => node.me.remove(device),
   status: () => app.status,
   /** Resolves with the acknowledgement, so that the next command comes after the call. */
   async ban(key) {

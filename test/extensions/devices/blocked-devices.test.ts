@@ -21,7 +21,7 @@ test.each([0, 1])(
     const [cat, ann, bob] = await town.line(['Cat', 'Ann', 'Bob']);
     const [tablet, lost] = [await town.secondDevice(bob, 'tablet'), await town.secondDevice(bob, 'lost')];
     await town.stop(lost);
-    await town.until(bob.node.me.remove(lost.node.id, { now: true }));
+    await town.until(bob.node.me.remove(lost.node.id));
     await town.settle();
     await town.stop(bob, tablet);
     if (at === 1) await town.stop(ann).then(() => town.start(ann));

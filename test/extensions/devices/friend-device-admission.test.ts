@@ -39,7 +39,7 @@ test('a friend admits the restored device, also to a group that it has not opene
     ['tickets', 'back'],
   ]);
 
-  await world.until(next.node.me.remove(ann.id, { now: true }));
+  await world.until(next.node.me.remove(ann.id));
   await world.settle();
   await ann.start();
   await cat.say('after');
@@ -50,7 +50,7 @@ test('the restored device gets the group although it removed the lost one before
   const { world, ann, bob, cat, restore } = await trip();
   await Promise.all([ann.stop(), bob.stop()]);
   const next = await restore();
-  await world.until(next.node.me.remove(ann.id, { now: true }));
+  await world.until(next.node.me.remove(ann.id));
   await bob.start();
   await world.settle(120_000);
   await next.open();
@@ -89,7 +89,7 @@ test('removing the person removes the restored device, too', async () => {
   const { world, ann, cat, restore } = await trip();
   await ann.stop();
   await restore();
-  await world.until(cat.trip.remove(ann.id, { now: true }));
+  await world.until(cat.trip.remove(ann.id));
   expect(cat.people).toEqual(['Bob: 1', 'Cat: 1']);
 });
 
@@ -144,12 +144,12 @@ test.each([false, true])(
   async (removesLost) => {
     const { world, ann, bob, cat, restore } = await trip();
     await Promise.all([ann.stop(), bob.stop()]);
-    await world.until(cat.trip.remove(ann.id, { now: true }));
+    await world.until(cat.trip.remove(ann.id));
     await cat.stop();
     await bob.start();
     const next = await restore();
     await next.open();
-    if (removesLost) await world.until(next.node.me.remove(ann.id, { now: true }));
+    if (removesLost) await world.until(next.node.me.remove(ann.id));
     await world.settle();
     await cat.start();
     await world.settle(120_000);
@@ -170,7 +170,7 @@ test('the restored device stays when another friend removes the lost one', async
   await world.settle();
   await cat.start();
   await world.settle(120_000);
-  await world.until(next.node.me.remove(ann.id, { now: true }));
+  await world.until(next.node.me.remove(ann.id));
   await world.settle();
   expect(bob.trip.people.filter(({ name }) => name === 'Ann').map(({ devices }) => devices)).toEqual([[next.id]]);
 });

@@ -81,7 +81,7 @@ test('a device that has missed the end and the renewal of a friendship does not 
 test('a friend stays one on the new device after losing the one that it inherited from', async () => {
   const { world, laptop, phone, bob } = await family();
   const tablet = await bob.link();
-  await world.until(tablet.node.me.remove(bob.id, { now: true }));
+  await world.until(tablet.node.me.remove(bob.id));
   await apart(world, laptop, phone);
   for (const { node } of [laptop, phone]) expect(node.pals.targets('family')).toEqual([tablet.id]);
 });
@@ -106,7 +106,7 @@ test('`person` of a friend stays when they link a device and remove their first 
   const person = bob.id;
   expect(laptop.node.pals.people()).toMatchObject([{ id: person, person }]);
   const tablet = await bob.link();
-  await world.until(tablet.node.me.remove(person, { now: true }));
+  await world.until(tablet.node.me.remove(person));
   await world.settle();
   expect(laptop.node.pals.people()).toMatchObject([{ id: tablet.id, person }]);
   await laptop.stop();

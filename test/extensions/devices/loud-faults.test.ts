@@ -19,7 +19,7 @@ test("a removal names the items whose keys the device may have, and a friend's n
   const replaced = follow(bob, 'pal-replaced');
   await town.stop(phone);
   await town.until(ann.app.close());
-  const { items } = await town.until(ann.node.me.remove(phone.node.id, { now: true }));
+  const { items } = await town.until(ann.node.me.remove(phone.node.id));
   await town.settle();
   expect(items).toEqual([{ app: 'lend', mark: 'offer', key: 'a' }]);
   expect(replaced).toEqual([{ type: 'pal-replaced', peer: phone.node.id, by: [ann.node.id] }]);
@@ -30,7 +30,7 @@ test("adding a friend's removed device names the present ones", async () => {
   const phone = await town.secondDevice(ann, 'Phone');
   const obsolete = follow(bob, 'pal-obsolete');
   await town.stop(phone);
-  await town.until(ann.node.me.remove(phone.node.id, { now: true }));
+  await town.until(ann.node.me.remove(phone.node.id));
   await town.settle();
   await town.until(bob.node.pals.meet(phone.node.id));
   await town.settle();

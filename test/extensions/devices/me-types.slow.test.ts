@@ -119,7 +119,7 @@ test('a device that a friend lost goes, also if there is no room for the new one
   for (const digit of ['1', '2', '3']) await cat.pals.meet(peerId(digit.repeat(64)));
   await cat.close();
   await lost.close();
-  await laptop.me.remove(lost.id, { now: true });
+  await laptop.me.remove(lost.id);
   const phone = await phoneOf(friends, laptop);
   // What they had to tell Cat before is lost with them.
   for (const node of [phone, laptop]) await node.close();
@@ -260,7 +260,7 @@ test('friends accept another device without being asked, see one person, and dro
   await until(() => catAgain.pals.mutuals().includes(phone.id));
   await bob.pals.part(phone.id);
   expect(bob.pals.targets()).toEqual([]);
-  await phone.me.remove(laptop.id, { now: true });
+  await phone.me.remove(laptop.id);
   await until(() => !catAgain.pals.targets().includes(laptop.id));
   expect([bob.pals.targets(), catAgain.pals.targets()]).toEqual([[], [phone.id]]);
 });

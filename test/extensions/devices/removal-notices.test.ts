@@ -15,7 +15,7 @@ async function afterRemoval(hasRelay: boolean) {
   await town.settle();
   await town.stop(ann, mum);
   const next = await town.lender('Next', { ...ann.setup, node: { ...ann.setup.node, backup } });
-  await town.until(next.node.me.remove(ann.node.id, { now: true }));
+  await town.until(next.node.me.remove(ann.node.id));
   await town.pass(20_000);
   await town.stop(next);
   return { town, ann, bob };

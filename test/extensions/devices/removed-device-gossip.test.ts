@@ -66,7 +66,7 @@ async function family(version: 2 | 3 = 3) {
     await bob.start();
     await world.settle();
   };
-  const lose = () => behindBob(() => laptop.node.me.remove(phone.id, { now: true }), laptop);
+  const lose = () => behindBob(() => laptop.node.me.remove(phone.id), laptop);
   const friendsOfBob = (...devices: Device[]) => devices.map(({ id }) => bob.node.pals.targets().includes(id));
   return { world, laptop, phone, bob, kim, behindBob, lose, friendsOfBob };
 }
@@ -115,11 +115,11 @@ describe('a friend who hears of a removal only through a group', () => {
     const { world, laptop, phone, bob, kim, behindBob, friendsOfBob } = await family();
     await laptop.stop();
     await phone.start();
-    await behindBob(() => phone.node.me.remove(laptop.id, { now: true }), phone);
+    await behindBob(() => phone.node.me.remove(laptop.id), phone);
     expect(friendsOfBob(laptop, phone)).toEqual([false, true]);
     for (const device of [bob, kim]) await device.stop();
     await laptop.start();
-    await world.until(laptop.node.me.remove(phone.id, { now: true }));
+    await world.until(laptop.node.me.remove(phone.id));
     await kim.start({ storeForFriends: true });
     await bob.start();
     await world.settle(120_000);
@@ -158,7 +158,7 @@ test('a device of the user learns of a removal from a member of a group', async 
   const [phone, tablet] = [await laptop.link(), await laptop.link()];
   await world.settle();
   for (const device of [phone, tablet]) await device.stop();
-  await world.until(laptop.node.me.remove(phone.id, { now: true }));
+  await world.until(laptop.node.me.remove(phone.id));
   await world.settle();
   await laptop.stop();
   await tablet.start();

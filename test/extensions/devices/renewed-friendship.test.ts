@@ -38,7 +38,7 @@ test('the other device returns although the two are never online together', asyn
 test('a device that was removed meanwhile does not return', async () => {
   const { town, phone, laptop, bob } = await afterDrop();
   await town.stop(laptop, bob);
-  await town.until(phone.node.me.remove(laptop.node.id, { now: true }));
+  await town.until(phone.node.me.remove(laptop.node.id));
   await town.stop(phone);
   await town.visit(bob, () => bob.node.pals.meet(phone.node.id));
   for (const one of [laptop, bob, phone]) await town.visit(one);

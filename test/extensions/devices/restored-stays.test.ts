@@ -18,7 +18,7 @@ test.each([
   for (const device of [phone, bob, laptop]) await device.stop();
 
   const next = await world.device('Ann', { backup });
-  await world.until(next.node.me.remove(laptop.id, { now: true }));
+  await world.until(next.node.me.remove(laptop.id));
   await bob.start();
   await addAt(world, next, 'on the new device');
   world.latencyMs = latencyMs;

@@ -62,7 +62,7 @@ test('a friend who hears of the loss first does not end the backup by which the 
   await laptop.stop();
   await world.until(bob.trip.close());
   const next = await world.device('Ann', { backup });
-  await world.until(next.node.me.remove(laptop.id, { now: true }));
+  await world.until(next.node.me.remove(laptop.id));
   await world.settle();
   await bob.open();
   await bob.say('welcome back');
@@ -190,7 +190,7 @@ test('a device that never meets its sibling hears of a lost one from a friend, a
   const [laptop] = await world.group('Ann', 'Bob');
   const [phone, tablet] = [await laptop.link(), await laptop.link()];
   for (const one of [phone, tablet]) await one.stop();
-  await world.until(laptop.node.me.remove(phone.id, { now: true }));
+  await world.until(laptop.node.me.remove(phone.id));
   await world.settle();
   await laptop.stop();
   await tablet.start();

@@ -456,7 +456,7 @@ describe('with a second device', () => {
     await town.settle();
     await town.start(ann);
     await town.pass(60_000);
-    await town.until(ann.node.me.remove(phone.node.id, { now: true }));
+    await town.until(ann.node.me.remove(phone.node.id));
     await town.settle();
     await cat.app.reply(cat.item('drill').address, 'answer', 'Mine?');
     await town.settle();

@@ -13,7 +13,7 @@ async function withRelay(setup: Setup = { marks: addressed }) {
   const lose = (one: Lender) => town.settle().then(() => town.stop(one));
   const restore = async (lost: Lender, backup: Backup): Promise<Lender> => {
     const next = await town.lender(`New${lost.name}`, { ...lost.setup, node: { ...lost.setup.node, backup } });
-    await town.until(next.node.me.remove(lost.node.id, { now: true }));
+    await town.until(next.node.me.remove(lost.node.id));
     await town.pass(20_000);
     return next;
   };
@@ -292,7 +292,7 @@ test('a third phone from the same file removes the second, and stays a friend', 
   await lose(second);
   const third = await town.lender('Third', second.setup);
   await town.pass(20_000);
-  await town.until(third.node.me.remove(second.node.id, { now: true }));
+  await town.until(third.node.me.remove(second.node.id));
   await third.post('b');
   await town.pass(20_000);
   expect([bob.shown, await third.app.withdraw('offer', 'a')]).toEqual([['a', 'b'], false]);

@@ -14,7 +14,7 @@ async function withRelay(setup: Setup = { marks: addressed }) {
   const backUp = (one: Lender) => town.until(one.node.me.backup());
   const lose = (one: Lender) => town.settle().then(() => town.stop(one));
   const remove = async (lost: Lender, by: Lender): Promise<Lender> => {
-    await town.until(by.node.me.remove(lost.node.id, { now: true }));
+    await town.until(by.node.me.remove(lost.node.id));
     await town.pass(20_000);
     return by;
   };

@@ -57,7 +57,7 @@ test('an answer whose key the backup lacks is reported', async () => {
   const { town, ann, cat } = await new Circles().household();
   await ann.post('a');
   const restored = await replace(town, cat, () => cat.app.reply(cat.item('a').address, 'answer', 'Friday?'));
-  await town.until(restored.node.me.remove(cat.node.id, { now: true }));
+  await town.until(restored.node.me.remove(cat.node.id));
   await ann.app.reply(ann.app.replies()[0]!.address, 'answer', 'Yes');
   await town.settle();
   expect(eventsOf(restored, 'missed')).toMatchObject([{ count: 1 }]);

@@ -219,7 +219,7 @@ describe('a failed write', () => {
     for (const one of [ann, bob, phone]) one.update();
     await village.visit(bob, async () => (phone.program = { node: { backup: await bob.node.me.backup() } }));
     await village.visit(bob, () => bob.say('from the thief'));
-    await village.visit(phone, () => phone.node.me.remove(bob.id, { now: true }));
+    await village.visit(phone, () => phone.node.me.remove(bob.id));
     const failure = new Failure(ann);
     const { poked } = Host.prototype;
     jest.spyOn(Host.prototype, 'poked').mockImplementation(function (this: Host, ...given) {

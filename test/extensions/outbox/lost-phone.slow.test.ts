@@ -22,7 +22,7 @@ async function afterLoss() {
   const visits = async (...all: readonly Visitor[]): Promise<void> => {
     for (const one of all) await town.visit(one);
   };
-  const remove = (lost: Visitor, by = phone) => town.visit(by, () => by.node.me.remove(lost.id, { now: true }));
+  const remove = (lost: Visitor, by = phone) => town.visit(by, () => by.node.me.remove(lost.id));
   return { town, ann, bob, phone, successorOf, visits, remove };
 }
 
@@ -49,7 +49,7 @@ test('the lines outlast a removal that the writer hears of before the restored p
   const laptop = new Visitor('Laptop');
   await town.main.stop();
   await town.come(phone);
-  await town.until(phone.node.me.remove(bob.id, { now: true }));
+  await town.until(phone.node.me.remove(bob.id));
   laptop.options = { outbox: true, link: await town.until(phone.node.me.link({ confirm: () => true })) };
   await town.visit(laptop);
   await town.leave(phone);

@@ -60,7 +60,7 @@ test('a restored phone is still heard once it has removed the lost one', async (
   const { town, ann, bob, phone } = await withNewPhone('restored');
   await town.come(phone);
   await town.say(phone, 'before');
-  await town.until(phone.node.me.remove(bob.id, { now: true }));
+  await town.until(phone.node.me.remove(bob.id));
   await town.say(phone, 'after');
   await town.leave(phone);
   await town.visit(ann);
@@ -112,7 +112,7 @@ test('a friend is told of the lines that a lost phone has taken with it, and a r
   phone.options = { outbox: true, backup: await town.until(bob.node.me.backup()) };
   for (const text of ['short', 'long'.repeat(500)]) await town.say(bob, text);
   await town.leave(bob);
-  await town.visit(phone, () => phone.node.me.remove(bob.id, { now: true }));
+  await town.visit(phone, () => phone.node.me.remove(bob.id));
   for (const one of [ann, phone, ann]) await town.visit(one);
   expect([ann.got, named(ann, 'missed')]).toMatchObject([[], [{ peer: bob.id, count: 2 }]]);
 
@@ -121,7 +121,7 @@ test('a friend is told of the lines that a lost phone has taken with it, and a r
   third.options = { outbox: true, backup: await town.until(phone.node.me.backup()) };
   await town.leave(phone);
   await town.visit(ann, () => town.say(ann, 'Where are you?'));
-  await town.visit(third, () => third.node.me.remove(phone.id, { now: true }));
+  await town.visit(third, () => third.node.me.remove(phone.id));
   for (const one of [ann, third, ann, third]) await town.visit(one);
   expect([third.got, named(third, 'missed')]).toEqual([['Where are you?'], []]);
 });
@@ -130,7 +130,7 @@ test("the user's other device is told of the lines that it had not read from a r
   const { town, bob, phone } = await withNewPhone('linked');
   await town.visit(phone, () => town.say(phone, 'last'));
   await town.main.stop();
-  await town.visit(bob, () => bob.node.me.remove(phone.id, { now: true }));
+  await town.visit(bob, () => bob.node.me.remove(phone.id));
   await town.main.start();
   await town.visit(bob);
   expect([bob.got, named(bob, 'missed')]).toMatchObject([[], [{ peer: phone.id, count: 1 }]]);

@@ -20,7 +20,7 @@ async function afterTheft(request: 'read' | 'follow') {
   const next = new Visitor('Next');
   await town.visit(stolen, async () => (next.options = { outbox: true, backup: await stolen.node.me.backup() }));
   await town.visit(stolen, () => stolen.chat.say('from the thief'));
-  await town.visit(next, () => next.node.me.remove(stolen.id, { now: true }));
+  await town.visit(next, () => next.node.me.remove(stolen.id));
   await town.visit(cat, () => cat.chat.say('from Cat'));
 
   let isFailing = true;

@@ -1,16 +1,20 @@
-/** The checkers of what a removal does to the entries of apps. */
+/** The checkers of what a removal does to the messages that members have accepted. */
 import type { Checker } from './checkers.ts';
 import type { Device, Open } from './device.ts';
 import { groupApps, revocations } from './group-apps.ts';
 import type { GroupModel, Said } from './model.ts';
 import { roleAt } from './steps/roles.ts';
-import { about, at, mayStall } from './views.ts';
+import { about, at, mayStall, messagesIn, showsAll } from './views.ts';
 import type { World } from './world.ts';
 
-/** For each call, the devices whose apps have shown it under protocol v3. */
+/** For each call or chat message, the devices that have shown it under protocol v3. */
 const holders = new WeakMap<Said, Set<Device>>();
 /** The people who have seen themselves without the right to invite, in each group. */
 const restricted = new WeakMap<GroupModel, Set<string>>();
+
+function shownAt({ model }: World, open: Open): readonly Said[] {
+  return [...(open.running?.list() ?? []).map((token) => model.said.get(token)!), ...messagesIn(open, model)];
+}
 
 function note(world: World, open: Open): void {
   const { device, groupModel, group } = open;
@@ -19,7 +23,7 @@ function note(world: World, open: Open): void {
   if (roleAt(open) === 'reader' || (roleAt(open) === 'member' && group.inviters === 'admins'))
     people.add(device.person);
   if (!open.isMember || !open.hasRoles) return;
-  for (const said of open.running!.list().map((token) => world.model.said.get(token)!))
+  for (const said of shownAt(world, open))
     if (said.by !== device && said.hasRoles) holders.set(said, (holders.get(said) ?? new Set<Device>()).add(device));
 }
 
@@ -29,10 +33,11 @@ function isPromised({ model }: World, said: Said, holder: Device): boolean {
   const barred = restricted.get(groupModel)!;
   if (groupModel.revoked.has(by.person) || barred.has(by.person) || barred.has(holder.person)) return false;
   if (groupModel.contestedEpochs.size > 0 || model.wasPutBack(by) || by.isRestored || holder.wasFull) return false;
-  // A removal still revokes the admissions that it has not seen, with all that these people wrote or held.
-  const above = [...model.lineOf(by, groupModel)].filter(({ person }) => person !== by.person);
-  if ([...above, ...model.lineOf(holder, groupModel)].some((one) => model.wasCut(one, groupModel))) return false;
-  return said.isByKnownMember && groupModel.admissionsOf(by.person).length <= 1;
+  const line = [...model.lineOf(by, groupModel)];
+  if (line.some(({ person }) => groupModel.revoked.has(person))) return false;
+  // A removal revokes the admissions that it has not seen, with all that these people held.
+  if ([...model.lineOf(holder, groupModel)].some((one) => model.wasCut(one, groupModel))) return false;
+  return groupModel.admissionsOf(by.person).length <= 1;
 }
 
 /** In each gap, the holder's app must have reported the loss, and each report counts once. */
@@ -51,15 +56,27 @@ function* silentLosses(world: World, open: Open): Iterable<string> {
   }
 }
 
+function* lostChat(world: World, members: readonly Open[]): Iterable<string> {
+  for (const open of members.filter(showsAll)) {
+    const [{ device, groupModel }, has] = [open, new Set(messagesIn(open, world.model))];
+    for (const said of world.model.memoryOf(open).shown) {
+      if (said.kind !== 'message' || said.takenBack || said.groupModel !== groupModel || has.has(said)) continue;
+      if (holders.get(said)?.has(device) === true && isPromised(world, said, device))
+        yield `${at(open)} has lost ${about(said)}, which it had shown`;
+    }
+  }
+}
+
 export function acceptedStays(membersOf: (world: World) => Iterable<readonly Open[]>): Checker {
   return {
     promise:
-      'A removal without `revoke` loses no app entry that a remaining member had accepted, if that member may invite and runs this release. An app that loses any other entry that it had accepted emits `revoked`',
+      'A removal without `revoke` loses no message or app entry that a remaining member had accepted, if that member may invite and runs this release. An app that loses any other entry that it had accepted emits `revoked`',
     always(world) {
-      for (const open of world.opens) if (open.running !== undefined) note(world, open);
+      for (const open of world.opens) note(world, open);
       return [];
     },
     *settled(world) {
+      for (const members of membersOf(world)) yield* lostChat(world, members);
       for (const members of groupApps.has(world) ? membersOf(world) : []) {
         for (const open of members) yield* silentLosses(world, open);
         for (const said of groupApps.get(world)!.calls) {

@@ -172,11 +172,7 @@ export const CHECKERS = {
   },
   'nothing-lost': {
     promise: 'A message whose `send` resolved stays, also after crashes and full disks',
-    *settled({ model, opens, strict }) {
-      for (const open of strict.has('unseen-revoked') ? opens.filter((one) => one.isMember && showsAll(one)) : [])
-        for (const said of model.memoryOf(open).shown)
-          if (said.kind === 'message' && !said.takenBack && !messagesIn(open, model).includes(said))
-            yield `${at(open)} has lost ${about(said)}, which it had shown`;
+    *settled({ model, opens }) {
       for (const said of model.said.values()) {
         if (said.kind !== 'message' || said.takenBack !== undefined || !model.stands(said)) continue;
         const open = opens.find(({ device, groupModel }) => device === said.by && groupModel === said.groupModel);

@@ -15,11 +15,6 @@ export const EXEMPTIONS = {
     checker: 'calls-take-effect',
     seed: 381,
   },
-  'unseen-revoked': {
-    limit: 'A removal deletes the chat messages that its author had not seen, also for members who had them',
-    checker: 'nothing-lost',
-    seed: 51,
-  },
   'removal-undone': {
     limit: 'A removal stops counting if its author is removed by somebody who had not seen it',
     checker: 'removed-stay-out',

@@ -12,7 +12,7 @@ test('an agent is told the content of a message whose device comes to count as a
     ['backup', { by: 'Bob', file: 1 }],
     ['restore', { device: 'Bob2', file: 1 }, 300],
     ['callInGroup', { by: 'Bob2', group: 'trip', n: 50004 }, 40],
-    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: true }, 300],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', force: true }, 300],
     ['join', { by: 'Ann', group: 'trip', who: 'Bob', as: 'trip' }],
   ]));
 
@@ -32,7 +32,7 @@ test('a newcomer holds no entry that a removed device has put into the old store
     ['partition', { island: ['Ann'] }],
     ['callInGroup', { by: 'Bob', group: 'trip', n: 1 }, 3000],
     ['goOffline', { device: 'Bob' }],
-    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: true }],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', force: true }],
     ['partition', { island: ['Bob'] }, 20000],
     ['callInGroup', { by: 'Bob', group: 'trip', n: 2 }, 10000],
     ['join', { by: 'Ann', group: 'trip', who: 'Cat' }, 3000],

@@ -309,7 +309,7 @@ function* sequelOf({ by, group, whom, role }: Parameters<Kinds['setRole']['run']
   if (role !== 'admin' || other === undefined || !picker.oneIn(3)) return;
   if (picker.oneIn(2)) yield ['leave', { by, group }];
   yield ['settle', {}];
-  yield ['remove', { ...place, whom: other.label, now: true }];
+  yield ['remove', { ...place, whom: other.label, force: true }];
 }
 
 /** Each seed leaves out some kinds of steps, and favours a few, and those of its theme. */

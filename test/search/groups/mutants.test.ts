@@ -21,7 +21,7 @@ const TRIO: readonly Step[] = [
 ];
 const REMOVAL: readonly Step[] = [
   ...TRIO,
-  ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', now: true }],
+  ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', force: true }],
   ['settle', { n: 100000 }],
 ];
 const TAKE_BACK: readonly Step[] = [
@@ -36,7 +36,7 @@ const UNSEEN_REMOVAL: readonly Step[] = [
   ['settle', {}],
   ['partition', { island: ['Ann'] }],
   ['callInGroup', { by: 'Cat', group: 'trip', n: 1 }, 3000],
-  ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', now: true }],
+  ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', force: true }],
   ['partition', { island: ['Cat'] }, 20000],
 ];
 
@@ -44,7 +44,7 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
   'nobody-holds': [...UNSEEN_REMOVAL, ['settle', {}]],
   'silent-revocation': [
     ...UNSEEN_REMOVAL.slice(0, -2),
-    ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', now: true, revoke: true }],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', force: true, revoke: true }],
     ['settle', {}],
   ],
   'generous-last': [
@@ -74,7 +74,7 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['stop', { device: 'Ann' }],
     ['start', { device: 'Ann' }],
     ['stop', { device: 'Ann' }],
-    ['remove', { by: 'Bob', group: 'trip', whom: 'Dan', now: true }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Dan', force: true }],
     ['settle', { n: 100000 }],
   ],
   'leaver-reads-on': [
@@ -93,7 +93,7 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['close', { by: 'Bob', group: 'trip', opensAgain: false }],
     ['backup', { by: 'Bob', file: 1 }],
     ['restore', { device: 'Bob2', file: 1 }, 300],
-    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', now: true }],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Bob', force: true }],
   ],
   'sleeping-phone': [
     ['add', { device: 'Ann', keeps: true }],
@@ -102,14 +102,14 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['keepApart', {}],
     ['open', { by: 'Ann', group: 'home' }],
     ['join', { by: 'Ann', group: 'home', who: 'Bob2' }],
-    ['remove', { by: 'Ann', group: 'home', whom: 'Bob2', now: true }],
+    ['remove', { by: 'Ann', group: 'home', whom: 'Bob2', force: true }],
   ],
   'lost-device-stays': [
     ['add', { device: 'Ann', keep: 8 }],
     ['link', { by: 'Ann', device: 'Ann2' }],
     ['open', { by: 'Ann', group: 'trip' }],
     ['close', { by: 'Ann', group: 'trip', opensAgain: true }],
-    ['lose', { by: 'Ann', device: 'Ann2', now: true }],
+    ['lose', { by: 'Ann', device: 'Ann2' }],
   ],
   'absence-splits': [
     ['add', { device: 'Ann' }],
@@ -199,7 +199,7 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['setRole', { by: 'Ann', group: 'trip', whom: 'Bob', role: 'admin' }],
     ['leave', { by: 'Ann', group: 'trip' }],
     ['settle', {}],
-    ['remove', { by: 'Bob', group: 'trip', whom: 'Cat', now: true }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Cat', force: true }],
     ['settle', { n: 100000 }],
   ],
   'handover-demotes': [

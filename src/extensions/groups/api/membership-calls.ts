@@ -107,7 +107,8 @@ export class MembershipCalls {
   async remove(id: PeerId, options?: Parameters<Group['remove']>[1]): Promise<void> {
     const group = this.#group;
     const { our } = group.port;
-    const { now, revoke } = flagsOf(options, { now: true, revoke: false });
+    refuseRemovedOptions('remove', options);
+    const { force, revoke } = flagsOf(options, { force: false, revoke: false });
     const isOurs = group.people.some(({ me, devices }) => me && devices.includes(id));
     // When two people turn out to be devices of one user, `people` keeps only one of their ids. Both name that user.
     const wasPerson = group.shell.members.grants.some(({ device, isOwn }) => device === id && !isOwn);
@@ -115,10 +116,11 @@ export class MembershipCalls {
       group.people.find((one) => one.id === id) ??
       group.people.find(({ devices }) => wasPerson && devices.includes(id));
     if (id === our) return this.#closing.removeSelf();
-    if (!isOurs && person?.me === true) return this.#closing.removeSelf({ everywhere: true, now });
+    if (!isOurs && person?.me === true) return this.#closing.removeSelf({ everywhere: true, force });
     if (!isOurs && person === undefined) throw nobodyError(id, group.name);
     const devices = isOurs ? [id] : person!.devices;
-    await this.#departures.remove(devices, !isOurs, now, revoke);
+    // A lost device goes at once.
+    await this.#departures.remove(devices, !isOurs, force || isOurs, revoke);
     await group.port.reportOpenLinks?.();
   }
 

@@ -5,6 +5,7 @@
 import { flagsOf } from '../../../base/argument-checks.ts';
 import { expect } from '../../../base/errors.ts';
 import { peerId, type PeerId } from '../../../base/ids.ts';
+import { refuseRemovedOptions } from '../../../base/removed-options.ts';
 import type { Group } from '../group-types.ts';
 import { RoleChangeSigner } from '../roles/role-change-signer.ts';
 import type { GroupContext } from './group-context.ts';
@@ -24,14 +25,15 @@ export class RoleCalls {
   async setRole(...[given, role, options]: Parameters<Group['setRole']>): Promise<void> {
     const id = peerId(given);
     expect(ROLES.includes(role), 'role', 'to be admin, member or reader. To name an owner, call handOver()', role);
-    const { now } = flagsOf(options, { now: true });
+    refuseRemovedOptions('setRole', options);
+    const { force } = flagsOf(options, { force: false });
     const demoted = (): readonly PeerId[] => (role === 'reader' ? this.#writingDevicesOf(id) : []);
-    const members = this.#barrier.catchUpOnRoles(now, false, demoted).then(({ onDemoted }) => onDemoted);
+    const members = this.#barrier.catchUpOnRoles(true, false, demoted).then(({ onDemoted }) => onDemoted);
     const unheard = await this.#barrier.beforeCut(members, role === 'reader' ? demoted : undefined);
     // The user may be giving up their own right to write.
     await this.#group.logHeldEdits();
     await this.#command((roles) => roles.expectToSet(id, role));
-    this.#barrier.decide(id, unheard, now, 'demotion');
+    this.#barrier.decide(id, unheard, 'demotion', force);
     await this.#command((roles) => roles.setRole(id, role));
   }
 

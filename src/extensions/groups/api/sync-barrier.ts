@@ -23,27 +23,15 @@ const LINK_CATCH_UP_EVERY_MS = 10_000;
 /** The interval at which the core is asked whether this device is in step, in ms (our choice). */
 const POLL_INTERVAL_MS = 50;
 
-/** The wording for each way of cutting off a device's log. */
-const CUTS = {
-  removal: {
-    risk: 'the removal can delete messages, changes and invites',
-    unseen: 'Messages and invites of the removed devices',
-    fate: 'would be deleted',
-  },
-  demotion: {
-    risk: 'making this person a reader voids the messages and invites',
-    unseen: 'Messages and invites of the new reader',
-    fate: 'would stop counting',
-  },
-} as const;
+/** The ways of cutting off a device's log. A `revocation` is a removal with `revoke`. */
+export type Cut = 'removal' | 'revocation' | 'demotion';
 
 /** Returns a list of devices. It is a function because statements that arrive during a wait can change the list. */
 type Devices = () => readonly PeerId[];
 
 /** Those who may have messages that a removal would revoke. */
 export interface Unheard {
-  /** The names of the absent members, and then of the keepers. */
-  readonly names: readonly string[];
+  readonly members: readonly Person[];
   /** The keepers that could not be read. */
   readonly keepers: readonly string[];
 }
@@ -132,40 +120,56 @@ export class SyncBarrier {
    * previous topic gets nothing new.
    * @param devices the affected devices. Catching up may reveal more
    * @param isUrgent waits for offline members only just after the group was opened
-   * @returns the names of the people who may have more from these devices
+   * @returns the people who may have more from these devices
    */
-  async unheard(devices: Devices, isUrgent: boolean): Promise<readonly string[]> {
+  async unheard(devices: Devices, isUrgent: boolean): Promise<readonly Person[]> {
     const isInStep = await this.#catchUpAcrossUpgrades(devices, isUrgent);
     return this.#witnessesOf(devices(), isInStep);
   }
 
   /**
    * Reads what keepers hold of devices whose logs are about to be cut off. Pass the result to {@link decide}.
-   * @param members the names of the unheard members, with whom this device catches up meanwhile
+   * @param members the unheard members, with whom this device catches up meanwhile
    * @param devices `undefined` if the cut is to revoke all that this device lacks, so that keepers do not matter
    */
   async beforeCut(
-    members: Promise<readonly string[]> | [],
+    members: Promise<readonly Person[]> | [],
     devices: Devices | undefined,
     onWait?: () => void,
   ): Promise<Unheard> {
     const [people, keepers] = await Promise.all([members, devices ? readKeepers(this.#group, devices, onWait) : []]);
-    return { names: [...people, ...keepers.map((id) => `keeper ${isPeerId(id) ? id.slice(0, 8) : id}`)], keepers };
+    return { members: people, keepers };
   }
 
   /**
-   * Decides on every cut of another device's log, and raises `unheard` if it may lose something.
-   * @throws HearsayError `HEARSAY_UNREACHABLE` instead, unless the cut is urgent
+   * Decides on every cut of another device's log, and raises `unheard` if it may lose something. An unread keeper never
+   * stops a cut, since one that is gone would stop it for good.
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if an absent member would lose what they have accepted, unless `isForced`
    */
-  decide(device: PeerId, { names, keepers }: Unheard, isUrgent: boolean, kind: keyof typeof CUTS = 'removal'): void {
-    if (names.length === 0) return;
+  decide(device: PeerId, { members, keepers }: Unheard, cut: Cut, isForced: boolean): void {
     const group = this.#group;
-    const { risk, unseen, fate } = CUTS[kind];
-    if (!isUrgent) throw unheardError(group.name, names, unseen, fate);
-    const reason = `${risk} that only these have seen: ${names.join(', ')}`;
-    const person = group.people.find(({ devices }) => devices.includes(device))?.id ?? device;
-    if (kind === 'removal') this.#warnedOf = device;
-    group.warn({ name: 'unheard', person, reason, ...(keepers.length > 0 && { keepers }) });
+    const person = group.people.find(({ devices }) => devices.includes(device));
+    // The keepers have been read, so a person with only a personal link has never opened it.
+    const hasJoined = (one: Person): boolean => one.me || this.peersAmong(one.devices).length > 0;
+    const mayHaveWritten = person === undefined || (person.role !== 'reader' && hasJoined(person));
+    const losers = members.filter(
+      (one) => mayHaveWritten && hasJoined(one) && !(cut === 'removal' && this.#mayHold(one)),
+    );
+    const act = cut === 'demotion' ? 'making this person a reader' : 'the removal';
+    if (losers.length > 0 && !isForced && cut !== 'revocation')
+      throw unheardError(group.name, losers, `Messages that only they have seen would be lost by ${act}`, 'force');
+    const names = [...namesOf(losers), ...keepers.map((id) => `keeper ${isPeerId(id) ? id.slice(0, 8) : id}`)];
+    if (names.length === 0) return;
+    const reason = `${act} can delete messages, changes and invites that only these have seen: ${names.join(', ')}`;
+    if (cut !== 'demotion') this.#warnedOf = device;
+    group.warn({ name: 'unheard', person: person?.id ?? device, reason, ...(keepers.length > 0 && { keepers }) });
+  }
+
+  /** A held grant is an admission, so it takes the right to invite. Group protocol v2 has none. */
+  #mayHold({ role }: Person): boolean {
+    const { roles } = this.#group.shell.members;
+    if (roles === undefined || role === 'reader') return false;
+    return roles.inviters === 'members' || role === 'owner' || role === 'admin';
   }
 
   /**
@@ -183,7 +187,7 @@ export class SyncBarrier {
         onWait?.();
       });
       const device = inside().find((one) => one !== this.#warnedOf);
-      if (device !== undefined) this.decide(device, unheard, true);
+      if (device !== undefined) this.decide(device, unheard, 'removal', true);
       await sign();
     });
   }
@@ -206,10 +210,10 @@ export class SyncBarrier {
     return this.#group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
   }
 
-  /** The names of the people who may have more from `devices`. Unless `isInStep`, online members count, too. */
-  #witnessesOf(devices: readonly PeerId[], isInStep: boolean): readonly string[] {
+  /** The people who may have more from `devices`. Unless `isInStep`, online members count, too. */
+  #witnessesOf(devices: readonly PeerId[], isInStep: boolean): readonly Person[] {
     if (isInStep && this.#areOnline(devices)) return [];
-    return this.#othersThan(devices).flatMap(({ online, name }) => (isInStep && online ? [] : name));
+    return this.#othersThan(devices).filter(({ online }) => !(isInStep && online));
   }
 
   /**
@@ -219,7 +223,7 @@ export class SyncBarrier {
    */
   async #catchUp(devices: Devices, isUrgent: boolean, demoted?: Devices): Promise<boolean> {
     const group = this.#group;
-    const absent = (): readonly string[] => [devices(), demoted?.() ?? []].flatMap((of) => this.#witnessesOf(of, true));
+    const absent = (): readonly Person[] => [devices(), demoted?.() ?? []].flatMap((of) => this.#witnessesOf(of, true));
     const { isOpening } = this;
     if (isOpening) await this.awaitLinks();
     // A keeper may have more than this device, but it need not have all that an absent member has.
@@ -260,7 +264,7 @@ export class SyncBarrier {
    * undo a change by another of the user's devices that has not arrived.
    * @param isTakeover also fetches the lost owner's changes, but never reports that owner as offline
    * @param demoted the devices of a future reader, fetched in the same round so that a silent one delays only once
-   * @returns the names of the members who may have more changes of roles (`onRoles`), or messages (`onDemoted`)
+   * @returns the members who may have more changes of roles (`onRoles`), or messages (`onDemoted`)
    * @throws HearsayError `HEARSAY_UNREACHABLE` if `onRoles` would name somebody, unless `isUrgent`, and
    * `HEARSAY_NOT_SUPPORTED` if the group has no roles
    */
@@ -268,7 +272,7 @@ export class SyncBarrier {
     isUrgent: boolean,
     isTakeover: boolean = false,
     demoted: Devices = () => [],
-  ): Promise<Record<'onRoles' | 'onDemoted', readonly string[]>> {
+  ): Promise<Record<'onRoles' | 'onDemoted', readonly Person[]>> {
     const group = this.#group;
     const { our } = group.port;
     if (!this.#hasRoles) await this.catchUpOnUpgrade();
@@ -282,16 +286,16 @@ export class SyncBarrier {
     // Ask every neighbour: a change of roles can void any member's unseen statement, such as an admission.
     const skipsAbsent = isUrgent || signers().length + demoted().length === 0;
     const isInStep = await this.#catchUpAcrossUpgrades(signers, skipsAbsent, demoted);
-    const witnesses = (of: Devices): readonly string[] => (of().length > 0 ? this.#witnessesOf(of(), isInStep) : []);
+    const witnesses = (of: Devices): readonly Person[] => (of().length > 0 ? this.#witnessesOf(of(), isInStep) : []);
     const onRoles = witnesses(signers);
     if (onRoles.length === 0 || isUrgent) return { onRoles, onDemoted: witnesses(demoted) };
     const unseen = `Changes of roles by ${isTakeover ? 'the owner' : 'your other devices'}`;
-    throw unheardError(group.name, onRoles, unseen, 'could be undone');
+    throw unheardError(group.name, onRoles, `${unseen} that only they have seen could be undone`, 'now');
   }
 
-  /** Raises `unheard` for a change of owner, if {@link catchUpOnRoles} has returned any names. */
-  warnUnheardRoles(people: readonly string[]): void {
-    const reason = `the change of owner undoes changes of roles that only these members have seen: ${people.join(', ')}`;
+  /** Raises `unheard` for a change of owner, if {@link catchUpOnRoles} has returned anybody. */
+  warnUnheardRoles(people: readonly Person[]): void {
+    const reason = `the change of owner undoes changes of roles that only these members have seen: ${namesOf(people).join(', ')}`;
     if (people.length > 0) this.#group.warn({ name: 'unheard', reason });
   }
 
@@ -341,14 +345,16 @@ export class SyncBarrier {
   }
 }
 
-/**
- * The error for a removal while members are offline.
- * @param people names of the members who may have messages or grants that the removal would delete
- */
-function unheardError(name: string, people: readonly string[], unseen: string, fate: string): HearsayError {
+function namesOf(people: readonly Person[]): readonly string[] {
+  return people.map(({ name }) => name);
+}
+
+/** @param option the one that overrides the refusal */
+function unheardError(group: string, absent: readonly Person[], loss: string, option: 'force' | 'now'): HearsayError {
+  const names = namesOf(absent);
   return new HearsayError('HEARSAY_UNREACHABLE', {
     field: 'id',
-    message: `Not everybody in "${name}" is online: ${people.join(', ')}. ${unseen} that only they have seen ${fate}. Try again later, or go ahead all the same with { now: true }.`,
-    value: people,
+    message: `Not everybody in "${group}" is online: ${names.join(', ')}. ${loss}. Try again later, or go ahead all the same with { ${option}: true }.`,
+    value: names,
   });
 }

@@ -263,7 +263,6 @@ export class CoreComponents {
       newSecret,
       lastMessageOf: (device) => this.log.high(device),
       hasAppEntries: (device) => this.log.apps.lines.has(device),
-      lastAppEntryOf: (device) => this.log.apps.lines.get(device)?.at(-1)?.number ?? 0,
       changed: (inside) => {
         this.neighbours.membersChanged(inside);
         this.documents.adoptOrphans();

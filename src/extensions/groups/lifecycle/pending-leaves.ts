@@ -22,6 +22,8 @@ import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
 
 /** How long a leaver offers its files and messages, in ms: as long as a keeper would hold them. */
 const OFFERED_MS = 30 * 24 * 60 * 60 * 1000;
+/** How long it offers them at least to a member who has just taken the goodbye, in ms (our choice). */
+const LAST_OFFER_MS = 60_000;
 /** How often a leaver checks whether its data are still needed, in ms (our choice). */
 const CHECK_MS = 1_000;
 /** How many of those checks a rejoining device waits for (our choice). */
@@ -143,8 +145,10 @@ export class PendingLeaves {
       // A keeper is not enough, since the members may never ask it.
       const heard$ = goodbyeDelivered$(shell, clock).pipe(filter((taker) => taker === 'member'));
       let end = await firstValueFrom(merge(giveUp$, heard$));
-      const owesLog = (): boolean => shell.core.unconfirmedData.owesLog && !isOver();
-      const owesFiles = (): boolean => files.isNeeded && !isOver();
+      const heardMs = clock.now();
+      const isOffered = (): boolean => !isOver() || clock.now() - heardMs < LAST_OFFER_MS;
+      const owesLog = (): boolean => shell.core.unconfirmedData.owesLog && isOffered();
+      const owesFiles = (): boolean => files.isNeeded && isOffered();
       if (end === 'member') end = await this.#offer(owesLog, giveUp$);
       if (end === 'member' && owesFiles()) {
         await deleteMessages(shell);

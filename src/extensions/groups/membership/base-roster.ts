@@ -84,7 +84,14 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     const named = this.statements.flatMap(({ statement }) =>
       statement.type === 'add' && statement.isKey !== true ? statement.device : [],
     );
-    return [...new Set(named)].filter((device) => !this.members.has(device));
+    return [...new Set(named)].filter((device) => !this.#wasAdmitted(device));
+  }
+
+  /** A held grant admits nobody, although it makes its device a former member. */
+  #wasAdmitted(device: PeerId): boolean {
+    const member = this.members.get(device);
+    if (member === undefined || member.isIn) return member !== undefined;
+    return this.state.grants.some((grant) => grant.device === device && grant.isHeld !== true);
   }
 
   /** The people who never got in because a removal by `by` cut their admission, or an inviter's: names by device. */
@@ -100,7 +107,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     const found = new Map<PeerId, string>();
     for (const one of stored.values()) {
       const { statement: add } = one;
-      if (add.type === 'add' && !add.isOwn && add.isKey !== true && !this.members.has(add.device) && isCutOff(one))
+      if (add.type === 'add' && !add.isOwn && add.isKey !== true && !this.#wasAdmitted(add.device) && isCutOff(one))
         found.set(add.device, add.name);
     }
     return found;

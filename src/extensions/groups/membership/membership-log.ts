@@ -44,6 +44,12 @@ export interface Member {
   readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
 
+/** A device whose messages a member has accepted beyond its removal, as it was known before that removal. */
+export interface HeldDevice extends Pick<Member, 'device' | 'person'> {
+  /** The sequence number of the last of those messages. */
+  readonly last: number;
+}
+
 /** The end of a grant by another person's removal. A grant that its own person has ended has none. */
 export interface Expulsion {
   /** The id of the removed device's grant, which the removal ended. */
@@ -198,10 +204,10 @@ export interface MembershipLog {
    */
   namedBy?(): ReadonlyMap<PeerId, readonly string[]>;
   /**
-   * v3 only: makes a removed device's messages count up to `last`, if this device may. It signs and merges a new grant
+   * v3 only: makes a removed device's messages count, if this device may. It signs and merges a new grant
    * together with the removal that ends it.
    */
-  hold?(member: Pick<Member, 'device' | 'person'>, last: number, sign: (body: object) => Uint8Array): void;
+  hold?(held: HeldDevice, sign: (body: object) => Uint8Array): void;
 
   // The methods below yield statements for this device to sign. Sign and merge each before asking for the next.
 

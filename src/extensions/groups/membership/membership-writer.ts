@@ -43,8 +43,6 @@ export interface MembershipWriterPort {
   lastMessageOf(device: PeerId): number;
   /** Whether this node has entries that `device` wrote for an app in the group. */
   hasAppEntries(device: PeerId): boolean;
-  /** The sequence number of the last of them, or 0. */
-  lastAppEntryOf(device: PeerId): number;
   /**
    * Called after the members have changed.
    * @param inside the neighbours who were members before
@@ -171,7 +169,7 @@ export class MembershipWriter {
   /**
    * Removes devices, perhaps this one. If this device stays, the key rotates.
    * @param unseen ids of statements that the devices signed for backups, which go on working
-   * @param isFinal whether members are to give up the app entries that this device has not seen
+   * @param isFinal whether members are to give up the messages that this device has not seen
    */
   remove(devices: readonly PeerId[], unseen: readonly string[] = [], isFinal: boolean = false): void {
     const { our, keepers, now, lastMessageOf } = this.#port;
@@ -261,17 +259,17 @@ export class MembershipWriter {
   }
 
   /**
-   * Makes the app entries that this device has accepted count beyond a removal that has just arrived. Call it before
+   * Makes the messages that this device has accepted count beyond a removal that has just arrived. Call it before
    * the log drops them. From then on the log takes no later entry, so a removed device cannot prolong this.
    * @param suspended devices of whose removal this one had heard before
    */
   #holdEntries(before: ReadonlyMap<PeerId, Member>, suspended: readonly PeerId[]): void {
-    const { lastAppEntryOf, sign } = this.#port;
-    const { members } = this.#members;
-    const unseen = [...before.values()].filter(({ device, isIn }) => isIn && !members.has(device));
-    for (const { device, person, upTo } of [...members.values(), ...unseen.map((one) => ({ ...one, upTo: 0 }))])
-      if (lastAppEntryOf(device) > upTo && !suspended.includes(device))
-        this.#members.hold?.({ device, person }, lastAppEntryOf(device), sign);
+    const { lastMessageOf, sign } = this.#port;
+    for (const { device, person } of before.values()) {
+      const last = lastMessageOf(device);
+      if (last > (this.#members.members.get(device)?.upTo ?? 0) && !suspended.includes(device))
+        this.#members.hold?.({ device, person, last }, sign);
+    }
   }
 
   /** Imports epoch secrets from the topic that the group had before its upgrade, if a statement names them. */
@@ -326,15 +324,16 @@ export class MembershipWriter {
         person,
         reason: `a removal deleted ${count} of this person's messages, edits or take-backs, because its author had not seen them`,
       });
+    const { uncounted } = this.#members;
     for (const { device, person, isIn } of before.values())
-      if (isIn && !this.#members.members.has(device))
+      if (isIn && (uncounted.includes(device) || !this.#members.members.has(device)))
         this.#warn({
           name: 'revoked',
           person,
           reason: 'a device of this person is out, because its admission stopped counting. It needs a new invite',
         });
     for (const [person, called] of this.#members.cutOff)
-      if (!before.has(person) && !cutOff.has(person))
+      if (before.get(person)?.isIn !== true && !cutOff.has(person))
         this.#warn({
           name: 'revoked',
           person,

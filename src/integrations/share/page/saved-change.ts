@@ -3,10 +3,14 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { GivenRole, Standing } from './page-people.ts';
 
 /** `id` is the person whom it concerns. */
-export type MemberChange =
+export type MemberChange = (
   | { readonly type: 'setRole' | 'inviteAgain'; readonly id: PeerId; readonly role: GivenRole }
   | { readonly type: 'remove' | 'endLink' | 'handOver' | 'follow'; readonly id: PeerId }
-  | { readonly type: 'endOwnLinks' | 'endOtherDevices' | 'takeOver' | 'leave'; readonly id: PeerId | undefined };
+  | { readonly type: 'endOwnLinks' | 'endOtherDevices' | 'takeOver' | 'leave'; readonly id: PeerId | undefined }
+) & {
+  /** Whether the user has agreed that absent members may lose changes. */
+  readonly force?: boolean;
+};
 
 export type SavedChange = MemberChange & {
   /** Random. */

@@ -1,17 +1,23 @@
 /** The chat's commands about members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
 import type { Person } from '../../../extensions/groups/group-types.ts';
 import type { ChatGroup } from '../../../extensions/control/cli-chat-backend.ts';
-import { unheardText } from '../../web/group-event-wording.ts';
+import { unheardText, unsentText } from '../../web/group-event-wording.ts';
 import { findPerson } from './find-person.ts';
 
 const NO_SUCCESSOR = 'Nobody would own the group. Who should own it after you? To choose, type /leave with a name. ';
+
+interface Question {
+  readonly about: string;
+  /** Whether the user has also been told what may be lost. */
+  readonly isWarned: boolean;
+}
 
 export class MemberCommands {
   /** True from the moment at which the user has confirmed `/leave`. */
   isLeaving = false;
   readonly #group: Pick<ChatGroup, 'name' | 'change'>;
   /** The command that awaits confirmation. The user confirms by typing the same command again. */
-  #asked: { readonly about: string; readonly isWarned: boolean } | undefined;
+  #asked: Question | undefined;
 
   constructor(group: Pick<ChatGroup, 'name' | 'change'>) {
     this.#group = group;
@@ -26,7 +32,7 @@ export class MemberCommands {
   async run(command: string, about: string, people: readonly Person[]): Promise<string | undefined> {
     const asked = this.#asked;
     this.#asked = undefined;
-    if (command === 'leave') return this.#leave(asked?.about, about.trim(), people);
+    if (command === 'leave') return this.#leave(asked, about.trim(), people);
     if (command !== 'mute' && command !== 'unmute' && command !== 'remove' && command !== 'unfriend') return undefined;
     const person = findPerson(people, about.trim());
     if (typeof person === 'string') return person;
@@ -56,25 +62,28 @@ export class MemberCommands {
   }
 
   /** @param typed the successor's name, if the user is the owner */
-  async #leave(asked: string | undefined, typed: string, people: readonly Person[]): Promise<string> {
+  async #leave(asked: Question | undefined, typed: string, people: readonly Person[]): Promise<string> {
     const isOwner = people.length > 1 && people.some(({ me, role }) => me && role === 'owner');
     const heir = !isOwner || typed === '' || typed === 'nobody' ? undefined : findPerson(people, typed);
     if (typeof heir === 'string') return heir;
     const successor = heir?.id;
     const about = `leave ${isOwner ? (successor ?? typed) : ''}`;
-    if (asked !== about) {
+    if (asked?.about !== about) {
       this.#asked = { about, isWarned: false };
       const owner = heir === undefined ? NO_SUCCESSOR : `${heir.name} would own the group. `;
       const [next, again] = [isOwner ? owner : '', isOwner && typed !== '' ? 'the same' : '/leave'];
       return `${next}All your devices would lose "${this.#group.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type ${again} again. Ctrl-C only ends this chat.`;
     }
     this.isLeaving = true;
-    await this.#group
-      .change({ type: 'leave', ...(successor !== undefined && { successor }) })
+    const unsent = await this.#group
+      .change({ type: 'leave', ...(asked.isWarned && { force: true }), ...(successor !== undefined && { successor }) })
       .catch((error: unknown) => {
         this.isLeaving = false;
         throw error;
       });
-    return `You have left "${this.#group.name}".`;
+    if (unsent.length === 0) return `You have left "${this.#group.name}".`;
+    this.isLeaving = false;
+    this.#asked = { about, isWarned: true };
+    return `${unsentText(unsent)} To do it anyway, type the same again.`;
   }
 }

@@ -44,7 +44,7 @@ test('a later loss of a label holds, also for a friend who has changed devices s
   const [hers, mums] = [await backUp(ann), await backUp(mum)];
   await lose(mum);
   const newMum = await restore(mum, mums);
-  await town.until(newMum.node.me.remove(mum.node.id, { now: true }));
+  await town.until(newMum.node.me.remove(mum.node.id));
   await town.pass(20_000);
   await town.until(ann.node.pals.part(newMum.node.id, ['family']));
   await lose(ann);
@@ -65,7 +65,7 @@ test('a friend who has changed devices since is named until she answers', async 
   const [hers, mums] = [await backUp(ann), await backUp(mum)];
   await lose(mum);
   const newMum = await restore(mum, mums);
-  await town.until(newMum.node.me.remove(mum.node.id, { now: true }));
+  await town.until(newMum.node.me.remove(mum.node.id));
   await town.pass(20_000);
   for (const one of [ann, newMum]) await lose(one);
   const next = await restore(ann, hers);
@@ -229,7 +229,7 @@ test('an own device that was removed after the backup is named', async () => {
   const laptop = await town.secondDevice(ann, 'Laptop');
   const backup = await backUp(ann);
   await lose(laptop);
-  await town.until(ann.node.me.remove(laptop.node.id, { now: true }));
+  await town.until(ann.node.me.remove(laptop.node.id));
   for (const one of [ann, mum, bob]) await lose(one);
   const next = await restore(ann, backup);
   await town.settle();

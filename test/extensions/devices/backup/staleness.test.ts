@@ -68,7 +68,7 @@ test.each([false, true])(
     for (const device of [bob, next]) await device.stop();
     const { me } = (await next.start()).node;
     expect(me.restored).toMatchObject({ atMs, friends: [{ id: ann.id, name: 'Ann' }] });
-    const result = await world.until(me.remove(bob.id, { now: true }));
+    const result = await world.until(me.remove(bob.id));
     expect([Object.keys(result), result.mayBeInNewerGroups]).toEqual([[], !meets]);
   },
 );

@@ -61,7 +61,7 @@ test.each(['its maker', 'a member', 'a member who hears of both at once'])(
     const isAway = who.endsWith('at once');
     if (isAway) await dan.stop();
     const link = await world.until(bob.trip.invite({ anyMember: true, people: 2 }));
-    await world.until(ann.trip.remove(cat.id, { now: true }));
+    await world.until(ann.trip.remove(cat.id));
     await world.settle();
     if (isAway) await dan.start();
     await world.settle();

@@ -217,7 +217,7 @@ describe('a link is worth nothing', () => {
     await bob.close();
     const restored = await friends.node('new', { backup: { words, data } });
     await heard(trip, () => membersOf(trip).isIn(restored.id));
-    await restored.me.remove(bob.id, { now: true });
+    await restored.me.remove(bob.id);
     await heard(trip, () => !membersOf(trip).isIn(bob.id));
     await expect((await friends.node('Dan')).accept(link)).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });
   });

@@ -78,16 +78,19 @@ describe('files, in real folders', () => {
     expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(15_000) })).size).toBe(1_000_000);
   });
 
-  test('leaving succeeds if nobody downloads a file, and an event names the file', async () => {
+  test('leaving takes force if nobody downloads a file, and an event then names the file', async () => {
     const { ann, annNode } = await pair({ files: { load: 0 } });
-    expect((await sendAndLeave(ann, 20_000)).warnings).toEqual([expect.stringMatching(/files: view\.jpg$/)]);
+    await expect(sendAndLeave(ann, 20_000)).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: ['view.jpg'] });
+    expect((await sendAndLeave(ann, 20_000, { force: true })).warnings).toEqual([
+      expect.stringMatching(/files: view\.jpg$/),
+    ]);
     expect(annNode.groups).toEqual([]);
   });
 
   test('a leaver serves an unsent file after a restart, and deletes it once a member has it', async () => {
     const { ann, annNode, bobNode } = await pair();
     await bobNode.close();
-    const { photo } = await sendAndLeave(ann, 600_000);
+    const { photo } = await sendAndLeave(ann, 600_000, { force: true });
     await (await annNode.group('trip')).leave();
     await annNode.close();
     expect(filesAt(annNode)).toBe(1);
@@ -103,7 +106,7 @@ describe('files, in real folders', () => {
     await bobNode.close();
     const photo = await ann.attach(new Uint8Array(200_000).fill(7));
     openDoc(ann, 'notes').getMap('pictures').set('view', photo);
-    await ann.leave();
+    await ann.leave({ force: true });
     expect(filesAt(annNode)).toBe(1);
     const bob = await (await restart(bobNode)).group('trip');
     await until(() => filesAt(annNode) === 0, pause);
@@ -140,7 +143,7 @@ describe('files, in real folders', () => {
 
   test('a leaver who joins again still has a file that nobody had downloaded', async () => {
     const { ann, bob, annNode } = await pair({ files: { load: 0 } });
-    const { photo } = await sendAndLeave(ann, 20_000);
+    const { photo } = await sendAndLeave(ann, 20_000, { force: true });
     expect((await annNode.accept(await bob.invite())).people).toHaveLength(2);
     expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(20_000) })).size).toBe(20_000);
   });
@@ -150,7 +153,8 @@ describe('files, in real folders', () => {
     await bobNode.close();
     const events = firstValueFrom(ann.events$.pipe(toArray()));
     await ann.send(await ann.attach(new Uint8Array(9), { name: 'wave.gif' }), { ephemeral: true });
-    await ann.leave();
+    await expect(ann.leave()).rejects.toMatchObject({ value: ['wave.gif'] });
+    await ann.leave({ force: true });
     expect(await events).toContainEqual({ name: 'undelivered', reason: expect.stringContaining('wave.gif') });
   });
 
@@ -162,7 +166,7 @@ describe('files, in real folders', () => {
     await annNode.close();
     const trip = await (await restart(annNode)).group('trip');
     const events = firstValueFrom(trip.events$.pipe(toArray()));
-    await trip.leave();
+    await trip.leave({ force: true });
     expect(await events).toContainEqual({ name: 'undelivered', reason: expect.stringContaining(gif.file) });
   });
 
@@ -230,14 +234,14 @@ describe('documents, on a virtual clock', () => {
     ]);
   });
 
-  test('now: false refuses to lose a document that fits no entry', async () => {
+  test('leave refuses to lose a document that fits no entry', async () => {
     const world = new Timed(3);
     const [ann, bob] = await world.group('Ann', 'Bob');
     await bob.stop();
     textAt(ann).insert(0, LONG.repeat(3));
     await world.settle();
     const refusal = { code: 'HEARSAY_UNREACHABLE', value: ['doc/doc'] };
-    await expect(world.until(ann.trip.leave({ now: false }))).rejects.toMatchObject(refusal);
+    await expect(world.until(ann.trip.leave())).rejects.toMatchObject(refusal);
     expect(ann.people).toHaveLength(2);
   });
 
@@ -263,7 +267,7 @@ describe('documents, on a virtual clock', () => {
     await ann.befriend(await world.device('Keeper', { storeForFriends: true }));
     await world.settle();
     expect(ann.trip.keepers).toMatchObject([{ hasAll: false }]);
-    await world.until(ann.trip.leave());
+    await world.until(ann.trip.leave({ force: true }));
     expect(ann.events).toContainEqual({ name: 'undelivered', reason: expect.stringContaining('doc/plan') });
   });
 

@@ -68,7 +68,7 @@ describe.each(HARMS)('after %s', (harm) => {
     await cat.close();
     const before = await restart(ann);
     const trip = await before.group<string>('trip');
-    await trip.remove(cat.id, { now: true });
+    await trip.remove(cat.id);
     for (let line = 0; line < 10; line += 1) await trip.send(`line ${line}`);
     await Promise.all([before.close(), bob.close()]);
     harms[harm]();
@@ -114,7 +114,7 @@ describe.each(LOSSES)('after %s', (harm) => {
     const before = await restart(ann);
     const trip = await before.group<string>('trip');
     await trip.upgrade();
-    await trip.remove(cat.id, { now: true });
+    await trip.remove(cat.id);
     await before.close();
     harms[harm]();
 
@@ -128,7 +128,7 @@ describe.each(LOSSES)('after %s', (harm) => {
     await people(await ann.group('trip'), (all) => all.some(({ devices }) => devices.includes(phone.id)));
     await Promise.all([phone.close(), bob.close(), cat.close()]);
     const before = await restart(ann);
-    await before.me.remove(phone.id, { now: true });
+    await before.me.remove(phone.id);
     await before.close();
     harms[harm]();
 
@@ -143,7 +143,7 @@ describe.each(LOSSES)('after %s', (harm) => {
     await until(() => ann.pals.targets().includes(phone.id));
     await phone.close();
     const before = await restart(ann);
-    await bob.me.remove(phone.id, { now: true });
+    await bob.me.remove(phone.id);
     await until(() => !before.pals.targets().includes(phone.id));
     await Promise.all([before.close(), bob.close()]);
     harms[harm]();
@@ -190,7 +190,7 @@ test('a keeper brings the restored removal and later messages to a member, and n
   for (const group of [await ann.group<string>('trip'), atBob, atCat]) await kept(group);
   await Promise.all([bob.close(), cat.close(), keeper.close()]);
   const before = await restart(ann);
-  await (await before.group('trip')).remove(cat.id, { now: true });
+  await (await before.group('trip')).remove(cat.id);
   await before.close();
   harms['zeros in both']();
 

@@ -39,15 +39,14 @@ test('a demotion keeps an item that only a slow relay has', async () => {
   const { world, ann, bob, strand, slowly } = await atRelay();
   await strand();
   await ann.start({ keepers });
-  await slowly(ann.trip.setRole(bob.id, 'reader', { now: false }));
+  await slowly(ann.trip.setRole(bob.id, 'reader'));
   expect(await itemsAt(world, ann)).toEqual([['minutes']]);
 });
 
-test('a demotion refuses or warns while the relay is down', async () => {
+test('a demotion warns while the relay is down', async () => {
   const { world, ann, bob, strand } = await atRelay();
   await strand();
   await ann.start({ keepers });
-  await expect(world.until(ann.trip.setRole(bob.id, 'reader', { now: false }))).rejects.toThrow('the new reader');
   await world.until(ann.trip.setRole(bob.id, 'reader'));
   expect(ann.events).toMatchObject([{ name: 'unheard', reason: expect.stringContaining('a reader') }]);
 });
@@ -66,7 +65,7 @@ test("a friend's node drops a lost device as a pal at once, and reads the relay 
   await world.settle();
   await strand();
   await bob.start({ keepers });
-  await world.until(bob.node.me.remove(phone.id, { now: true }));
+  await world.until(bob.node.me.remove(phone.id));
   await ann.start({ keepers });
   const woken = world.time.nowMs;
   while (ann.node.pals.targets().includes(phone.id) && world.time.nowMs < woken + 20_000) await world.settle(500);
@@ -75,16 +74,18 @@ test("a friend's node drops a lost device as a pal at once, and reads the relay 
   expect([ann.people, await itemsAt(world, ann)]).toEqual([['Ann: 1'], [['minutes']]]);
 });
 
-test.each([true, false])('with now: %s, new data wait for a removal that waits for the relay', async (now) => {
+test.each([true, false])('with force: %s, new data wait for a removal that waits for the relay', async (force) => {
   const { world, relay, ann, bob, phone } = await atRelay();
   const cat = await (await world.device('Cat', { keepers })).join(ann);
-  for (const device of [phone, relay, ann]) await device.stop();
+  const dan = await (await world.device('Dan', { keepers })).join(ann);
+  await world.until(ann.trip.setRole(dan.id, 'reader'));
+  for (const device of [dan, phone, relay, ann]) await device.stop();
   await ann.start({ keepers });
   const textAt = ({ trip }: Device) => openDoc(trip).getText('text');
   const seenBy = (device: Device) => [device.texts, textAt(device).toJSON()];
   for (const device of [ann, bob, cat]) textAt(device);
   await world.settle(3_000);
-  const removal = ann.trip.remove(bob.id, { now }).then(
+  const removal = ann.trip.remove(bob.id, { force }).then(
     () => 'done',
     () => 'refused',
   );
@@ -93,12 +94,12 @@ test.each([true, false])('with now: %s, new data wait for a removal that waits f
   await world.until(ann.trip.send('secret'));
   await world.settle(8_000);
   expect(seenBy(bob)).toEqual([[], '']);
-  expect(await world.until(removal)).toBe(now ? 'done' : 'refused');
+  expect(await world.until(removal)).toBe(force ? 'done' : 'refused');
   await world.settle();
-  expect([seenBy(cat), seenBy(bob)]).toEqual([[['secret'], 'plan'], now ? [[], ''] : [['secret'], 'plan']]);
+  expect([seenBy(cat), seenBy(bob)]).toEqual([[['secret'], 'plan'], force ? [[], ''] : [['secret'], 'plan']]);
 });
 
-test.each([true, false])('with now: %s, apps and the status wait for the removal of a device', async (now) => {
+test('apps and the status wait for the removal of a device', async () => {
   const { world, relay, ann, bob, phone } = await atRelay();
   for (const device of [phone, relay, bob]) await device.stop();
   await bob.start({ keepers });
@@ -111,7 +112,7 @@ test.each([true, false])('with now: %s, apps and the status wait for the removal
   const [author, friend] = [await run(bob), await run(ann)];
   const isShown = () => JSON.stringify(ann.trip.people).includes('hiding');
   await world.settle(3_000);
-  const removal = bob.node.me.remove(phone.id, { now }).catch(() => undefined);
+  const removal = bob.node.me.remove(phone.id);
   await world.settle(500);
   const calls = Promise.all([removal, author.app.publish('note', 'secret'), bob.trip.show('hiding')]);
   await world.settle(5_000);
@@ -122,7 +123,7 @@ test.each([true, false])('with now: %s, apps and the status wait for the removal
   expect([friend.got, isShown()]).toEqual([['secret'], true]);
   const lost = await run(await phone.start({ keepers }));
   await world.settle();
-  expect(lost.got).toEqual(now ? [] : ['secret']);
+  expect(lost.got).toEqual([]);
 });
 
 test.each([true, false])("with revoke: %s, the result names a removed device's last backup", async (revoke) => {
@@ -131,7 +132,7 @@ test.each([true, false])("with revoke: %s, the result names a removed device's l
   await world.settle();
   await phone.stop();
   const { backups } = bob.node.me;
-  const result = await world.until(bob.node.me.remove(phone.id, { now: true, revoke }));
+  const result = await world.until(bob.node.me.remove(phone.id, { revoke }));
   expect(result).toMatchObject(revoke ? [{ group: 'trip', reason: 'backup', backup: backups[0]!.id }] : []);
   expect(result.backups).toEqual(backups);
   expect([await world.until(bob.node.me.revoke(backups[0]!.id)), bob.node.me.backups]).toEqual([[], []]);
@@ -162,7 +163,7 @@ test("a backup stays revoked when its maker's removal cuts the revocation off", 
   await world.settle();
   for (const device of [ann, bob]) await device.stop();
   await phone.start();
-  await world.until(phone.node.me.remove(bob.id, { now: true }));
+  await world.until(phone.node.me.remove(bob.id));
   await ann.start();
   await world.settle();
   expect(phone.node.me.backups).toEqual([]);

@@ -31,7 +31,7 @@ test.each([2, 3] as const)(
     for (const one of [ann, bob, mal]) await one.befriend(keeper);
     await world.settle();
     for (const one of [bob, mal]) await one.stop();
-    await world.until(ann.trip.remove(mal.id));
+    await world.until(ann.trip.remove(mal.id, { force: true }));
     await ann.say('without Mal');
     await ann.stop();
     await mal.start();
@@ -103,16 +103,18 @@ test('a member who is removed for the second time, by somebody else, is told aga
   expect(bob.eventNames).toEqual(['removed', 'removed']);
 });
 
-test('a removal names the members who were not heard, and with now: false changes nothing', async () => {
+test('a removal names the absent members who may not invite, and without force changes nothing', async () => {
   const world = new Timed();
-  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
-  for (const one of [bob, cat]) await one.stop();
+  const [ann, bob, cat, dan] = await world.group('Ann', 'Bob', 'Cat', 'Dan');
+  await world.until(ann.trip.setRole(dan.id, 'admin'));
+  await world.until(ann.trip.setInviters('admins'));
+  for (const one of [bob, cat, dan]) await one.stop();
   await world.settle();
   const refusal = { code: 'HEARSAY_UNREACHABLE', value: ['Cat'] };
-  await expect(world.until(ann.trip.remove(bob.id, { now: false }))).rejects.toMatchObject(refusal);
-  expect([ann.people.length, ann.events]).toEqual([3, []]);
-  await world.until(ann.trip.remove(bob.id));
-  expect([ann.people.length, ann.events]).toMatchObject([2, [{ name: 'unheard', person: bob.id }]]);
+  await expect(world.until(ann.trip.remove(bob.id))).rejects.toMatchObject(refusal);
+  expect([ann.people.length, ann.events]).toEqual([4, []]);
+  await world.until(ann.trip.remove(bob.id, { force: true }));
+  expect([ann.people.length, ann.events]).toMatchObject([3, [{ name: 'unheard', person: bob.id }]]);
 });
 
 test('a removal that undoes another one is reported, leaks nothing, and is repeated', async () => {
@@ -129,11 +131,8 @@ test('a removal that undoes another one is reported, leaks nothing, and is repea
   for (const one of [cat, mal]) await one.start();
   await world.settle();
   await cat.say('still gone');
-  expect(cat.events).toMatchObject([
-    { name: 'revoked', person: bob.id },
-    { name: 'removal-undone', person: mal.id },
-  ]);
-  expect([cat.people, cat.texts, mal.texts]).toEqual([['Ann: 1', 'Cat: 1'], ['good', 'still gone'], []]);
+  expect(cat.events).toMatchObject([{ name: 'removal-undone', person: mal.id }]);
+  expect([cat.people, cat.texts, mal.texts]).toEqual([['Ann: 1', 'Cat: 1'], ['Mal is gone', 'good', 'still gone'], []]);
 });
 
 test('a removed member cannot have others removed by signing removals too late', async () => {
@@ -219,7 +218,7 @@ describe('the last messages of a device that has left reach a member', () => {
     const [restored, bob] = await restoredAlone(world);
     await world.until(restored.trip.takeBack(restored.trip.history[0]!.id));
     await restored.say('last');
-    await world.until(restored.trip.leave({ everywhere }));
+    await world.until(restored.trip.leave({ force: true, everywhere }));
     await bob.start();
     await world.settle();
     expect(bob.texts).toEqual(['last']);
@@ -400,13 +399,13 @@ test('somebody who was removed and invited again can leave, with their last word
   expect([ann.people, ann.texts]).toEqual([['Ann: 1'], ['goodbye']]);
 });
 
-test('leaving everywhere with now: false refuses while others may have more of a sibling', async () => {
-  const world = new Timed();
+test('leaving everywhere in v2 refuses while others may have more of a sibling', async () => {
+  const world = new Timed(2);
   const [ann, laptop] = await world.group('Ann', 'Bob');
   const phone = await laptop.link();
   for (const one of [ann, phone]) await one.stop();
   await world.settle();
-  const leaving = world.until(laptop.trip.leave({ everywhere: true, now: false }));
+  const leaving = world.until(laptop.trip.leave({ everywhere: true }));
   await expect(leaving).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: ['Ann'] });
   expect([laptop.node.groups, laptop.people]).toEqual([['trip'], ['Ann: 1', 'Bob: 2']]);
 });
@@ -477,7 +476,7 @@ test('text in the place of a flag is refused, and does not count as a yes', asyn
     await expect(ann.trip.send('hi', { ephemeral })).rejects.toMatchObject({ field: 'ephemeral' });
   await expect(ann.trip.invite({ device: 'false' as never })).rejects.toMatchObject({ field: 'device' });
   await expect(ann.trip.mute(ann.id, 'false' as never)).rejects.toMatchObject({ field: 'on' });
-  await expect(ann.node.me.remove(ann.id, { now: 'false' as never })).rejects.toMatchObject({ field: 'now' });
+  await expect(ann.node.me.remove(ann.id, { revoke: 'false' as never })).rejects.toMatchObject({ field: 'revoke' });
   expect(ann.texts).toEqual([]);
 });
 
@@ -523,7 +522,7 @@ describe.each([2, 3] as const)('in v%i, a member who was away, and is no friend 
   test('gets the messages from before and after a removal, which its friend signed and then left', async () => {
     const { world, ann, others } = await away('Bob', 'Cat', 'Dan');
     const [bob, cat] = others;
-    await world.until(ann.trip.remove(cat.id));
+    await world.until(ann.trip.remove(cat.id, { force: true }));
     await ann.say('without Cat');
     await world.until(ann.trip.leave());
     await world.settle();
@@ -553,9 +552,9 @@ describe.each([2, 3] as const)('in v%i, a member who was away, and is no friend 
     test('learns of a demotion by its friend who then left', async () => {
       const { world, ann, others } = await away('Bob', 'Cat');
       const [bob, cat] = others;
-      await world.until(ann.trip.setRole(cat.id, 'reader'));
+      await world.until(ann.trip.setRole(cat.id, 'reader', { force: true }));
       await world.settle();
-      await world.until(ann.trip.leave({ successor: bob.id }));
+      await world.until(ann.trip.leave({ force: true, successor: bob.id }));
       await world.settle();
       await ann.stop();
       await bob.start();
@@ -565,8 +564,8 @@ describe.each([2, 3] as const)('in v%i, a member who was away, and is no friend 
 });
 
 describe.each<[string, (ann: Device, bob: Device) => Promise<void>]>([
-  ['a removal', (ann, bob) => ann.trip.remove(bob.id, { now: false })],
-  ['a demotion to reader', (ann, bob) => ann.trip.setRole(bob.id, 'reader', { now: false })],
+  ['a removal', (ann, bob) => ann.trip.remove(bob.id)],
+  ['a demotion to reader', (ann, bob) => ann.trip.setRole(bob.id, 'reader')],
 ])('%s', (_, restrict) => {
   test('keeps a message that its target has sent just before', async () => {
     const world = new Timed();

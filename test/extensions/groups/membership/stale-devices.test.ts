@@ -40,9 +40,9 @@ test('uninvite() right after a restore ends a link that is newer than the backup
 });
 
 test.each<[string, (phone: Device, laptop: Device) => Promise<unknown>]>([
-  ['leave({ everywhere: true })', (phone) => phone.trip.leave({ everywhere: true, now: false })],
+  ['leave({ everywhere: true })', (phone) => phone.trip.leave({ everywhere: true })],
   ['remove', (phone, laptop) => phone.trip.remove(laptop.id)],
-  ['me.remove', (phone, laptop) => phone.node.me.remove(laptop.id, { now: true })],
+  ['me.remove', (phone, laptop) => phone.node.me.remove(laptop.id)],
 ])('%s on a device that missed an upgrade keeps the messages since then', async (_, call) => {
   const world = new Timed(2);
   const [ann, bob] = await world.group('Ann', 'Bob');
@@ -77,7 +77,7 @@ test('me.remove right after a start keeps the messages that a member has', async
   await phone.say('last words');
   await phone.stop();
   await laptop.start();
-  await done(world, laptop.node.me.remove(phone.id, { now: true }));
+  await done(world, laptop.node.me.remove(phone.id));
   expect([bob.people, bob.texts]).toEqual([['Ann: 1', 'Bob: 1'], ['last words']]);
 });
 

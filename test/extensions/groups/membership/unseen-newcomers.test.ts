@@ -7,7 +7,7 @@ async function expectToldAndReadmitted(world: Timed, ann: Device, bob: Device, d
   await bob.start();
   await world.settle();
   expect(revoked()).toMatchObject([{ person: dan.id, called: 'Dan' }]);
-  expect([bob.people, bob.texts]).toEqual([['Ann: 1', 'Bob: 1'], []]);
+  expect([bob.people, bob.texts]).toEqual([['Ann: 1', 'Bob: 1'], world.groupProtocol === 3 ? ['hello'] : []]);
 
   await ann.stop();
   await ann.start();
@@ -26,7 +26,7 @@ describe.each([2, 3] as const)('under v%i', (version) => {
     await dan.say('hello');
     for (const one of [bob, cat, dan]) await one.stop();
     await ann.start();
-    await world.until(ann.trip.remove(cat.id));
+    await world.until(ann.trip.remove(cat.id, { force: version === 2 }));
     await expectToldAndReadmitted(world, ann, bob, dan);
   });
 

@@ -214,7 +214,7 @@ test.each(['runs', 'is stopped'])(
     await done(world, bob.node.pals.redeem(await cat.node.pals.invite()));
     await bob.say('seen');
     await stopAll(bob, cat);
-    await done(world, ann.trip.setRole(bob.id, 'reader'));
+    await done(world, ann.trip.setRole(bob.id, 'reader', { force: true }));
     expect(ann.events).toMatchObject([{ name: 'unheard', person: bob.id }]);
     await ann.stop();
     await startAll(world, bob, cat);
@@ -266,14 +266,14 @@ test('messages and calls count again if the admin who made their author a reader
   await cat.stop();
   await bob.start();
   const list = await listAt(world, bob);
-  await done(world, bob.trip.setRole(cat.id, 'reader'));
+  await done(world, bob.trip.setRole(cat.id, 'reader', { force: true }));
   await startAll(world, cat);
   expect([bob.texts, cat.texts, list.items]).toEqual([[], [], []]);
   await startAll(world, ann);
   expect([ann.texts, bob.texts, cat.texts, list.items]).toEqual([['hello'], ['hello'], ['hello'], ['call']]);
 });
 
-test('making a reader first hears a keeper, and with now: false refuses while somebody may know more', async () => {
+test('making a reader first hears a keeper, and refuses while somebody may know more', async () => {
   const world = new Timed();
   const [ann, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');
   await keeperOf(world, ann, bob);
@@ -281,11 +281,11 @@ test('making a reader first hears a keeper, and with now: false refuses while so
   await bob.say('kept');
   await bob.stop();
   await ann.start();
-  const careful = world.until(ann.trip.setRole(bob.id, 'reader', { now: false }));
+  const careful = world.until(ann.trip.setRole(bob.id, 'reader'));
   await expect(careful).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: ['Cat'] });
   expect(ann.trip.people[1]!.role).toBe('member');
   await startAll(world, cat);
-  await done(world, ann.trip.setRole(bob.id, 'reader', { now: false }));
+  await done(world, ann.trip.setRole(bob.id, 'reader'));
   expect([cat.texts, ann.events]).toEqual([['kept'], []]);
 });
 

@@ -42,7 +42,9 @@ describe('a removal that a takeover drops', () => {
     if (follows) await done(world, dan.trip.follow(eve.id));
     await dan.say('later');
     await world.settle(60_000);
-    expect([cat.texts, eve.texts, rolesAt(eve)]).toEqual([[], ['later'], 'Dan: member, Eve: owner']);
+    // Only a follower obeys the removal of Bob, and so holds what it had accepted from him.
+    const texts = follows ? ['after the removal', 'later'] : ['later'];
+    expect([cat.texts, eve.texts, rolesAt(eve)]).toEqual([[], texts, 'Dan: member, Eve: owner']);
   });
 
   test('ends with a new invite', async () => {

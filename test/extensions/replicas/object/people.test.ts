@@ -86,7 +86,7 @@ test('a block follows the later devices of a former friend, also once the blocke
   const atPhone = await listAt(world, phone, 2);
   await world.settle();
   await atPhone.add('linked');
-  await world.until(phone.node.me.remove(cat.id, { now: true }));
+  await world.until(phone.node.me.remove(cat.id));
   await world.settle();
   await atPhone.add('alone');
   await atBob.add('bob');

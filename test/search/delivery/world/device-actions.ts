@@ -67,7 +67,7 @@ async function remove(device: Device, lost: Device): Promise<void> {
   await machine.time.pass(STAY_MS);
   const { me } = device.node;
   const isListed = me.devices.some(({ id }) => id === lost.id);
-  if (isListed) await device.call(me.remove(lost.id, { now: true }));
+  if (isListed) await device.call(me.remove(lost.id));
   await machine.time.pass(STAY_MS);
   device.look();
   await device.stop();

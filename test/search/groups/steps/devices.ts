@@ -99,18 +99,19 @@ export const DEVICES = {
       picker.onDevice(
         ({ node }) => {
           const lost = picker.world.find(picker.pick(node!.me.devices.filter(({ isThis }) => !isThis))!.id);
-          return lost && { device: lost.label, now: !picker.oneIn(3), ...revokeIn(picker) };
+          return lost && { device: lost.label, ...revokeIn(picker) };
         },
         ({ node }) => node!.me.devices.length > 1,
       ),
-    async (world, by, { device, now, revoke }) => {
+    async (world, by, { device, revoke }) => {
       const [{ model }, lost] = [world, world.find(device)];
       if (lost === undefined) return false;
       const [{ me }, acts] = [by.node!, actsOf(world, by, lost)];
       for (const groupModel of revoke ? model.groupModels.values() : []) groupModel.revoked.add(lost.person);
-      const outcome = await world.try(by, () => me.remove(lost.id, { now, revoke }));
-      if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
-        return undefined;
+      const outcome = await world.try(by, () => me.remove(lost.id, { revoke }));
+      if (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE')
+        model.broke('calls-take-effect', `${by.label} must wait for others to remove ${lost.label}`);
+      if (outcome.is === 'refused') return undefined;
       model.cut(by.person, undefined, by);
       lost.lostBy = by;
       if (outcome.is !== 'done') return undefined;

@@ -5,7 +5,7 @@ import type { Device, Open } from '../device.ts';
 import type { Act, Admission, Data, Invitation, GroupModel } from '../model.ts';
 import type { Outcome, World } from '../world.ts';
 import { drawSuccessor, expectRight, isOfficer, personOf, roleAt } from './roles.ts';
-import { expectEffect, inGroup, kind, onDevice, revokeIn, running, type Picker } from './step.ts';
+import { expectEffect, insisting, inGroup, kind, onDevice, revokeIn, running, type Picker } from './step.ts';
 
 const anywhere = (picker: Picker) => picker.inGroup(() => ({}));
 
@@ -259,15 +259,15 @@ export const MEMBERS = {
   remove: inGroup(
     4,
     (picker) =>
-      picker.inGroup((open): { whom: string; now: boolean; revoke?: true } | undefined => {
+      picker.inGroup((open): { whom: string; force: boolean; revoke?: true } | undefined => {
         const { listed, device, groupModel } = open;
         const isAny = picker.oneIn(4) || isOfficer(roleAt(open));
         const isOurs = ({ person }: Device) =>
           groupModel.admissionsOf(person).some(({ inviter }) => inviter.person === device.person);
         const whom = picker.pick(listed.filter((one) => one !== device && (isAny || isOurs(one))));
-        return whom && { whom: whom.label, now: !picker.oneIn(4), ...revokeIn(picker) };
+        return whom && { whom: whom.label, force: !picker.oneIn(4), ...revokeIn(picker) };
       }),
-    async (world, open, { whom, now, revoke }) => {
+    async (world, open, { whom, force, revoke }) => {
       const [{ model }, { device, group, groupModel }, target] = [world, open, world.find(whom)];
       const person = group.people.find(({ devices }) => devices.includes(target?.id as never));
       if (target === undefined || person === undefined) return false;
@@ -280,7 +280,9 @@ export const MEMBERS = {
       const events = open.handle.events$.subscribe(({ name, keepers }) => {
         if (name === 'unheard' && keepers !== undefined) isExcused = true;
       });
-      const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now, revoke }));
+      const outcome = await world.try(device, () =>
+        group.remove(person.me ? target.id : person.id, { force, revoke }),
+      );
       events.unsubscribe();
       if (outcome.is === 'done') noteCut(world, devices, isExcused);
       expectRightToRemove(world, open, target, person.me ? [] : [ours, theirs], outcome);
@@ -320,7 +322,13 @@ export const MEMBERS = {
       groupModel.leftAt.set(device, model.step);
       const [successor, { hasRoles }] = [personOf(open, world.find(label)), open];
       const outcome = await world.try(device, () =>
-        group.leave({ everywhere: options.everywhere === true, ...(successor && { successor: successor.id }) }),
+        insisting((force) =>
+          group.leave({
+            force,
+            everywhere: options.everywhere === true,
+            ...(successor && { successor: successor.id }),
+          }),
+        ),
       );
       act.outcome = outcome.is;
       if (successor !== undefined)

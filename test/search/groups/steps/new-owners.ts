@@ -30,7 +30,7 @@ function* succession(picker: Picker): Iterable<Step> {
   }
   if (picker.oneIn(2)) yield* drawn(picker, 'inviteFor');
   yield ['settle', {}];
-  if (!picker.oneIn(4)) yield ['remove', { by: heir, group, whom: owner, now: true }, 3_000];
+  if (!picker.oneIn(4)) yield ['remove', { by: heir, group, whom: owner, force: true }, 3_000];
 }
 
 export function* drawNewOwners(

@@ -5,7 +5,7 @@ import { hasPersonalLinks } from '../personal-links.ts';
 import type { Terms } from '../roles-model.ts';
 import { at } from '../views.ts';
 import type { Outcome, World } from '../world.ts';
-import { expectEffect, inGroup, type Picker } from './step.ts';
+import { expectEffect, insisting, inGroup, type Picker } from './step.ts';
 
 /** Blocks of this many seeds create their groups under protocol v2 and v3 in turn. */
 const BLOCK = 100_000;
@@ -112,7 +112,13 @@ export const ROLES = {
       const may = (ours: MemberRole, theirs?: MemberRole): boolean =>
         ours === 'owner' ? theirs !== 'owner' : ours === 'admin' && !isOfficer(role) && !isOfficer(theirs);
       if (
-        await change(world, open, { roles: { [target.person]: role } }, () => open.group.setRole(person.id, role), may)
+        await change(
+          world,
+          open,
+          { roles: { [target.person]: role } },
+          () => insisting((force) => open.group.setRole(person.id, role, { force })),
+          may,
+        )
       )
         expectEffect(world, open.device, 'setRole', () => (personOf(open, target)?.role ?? role) === role);
       return undefined;

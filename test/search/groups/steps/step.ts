@@ -143,3 +143,11 @@ export function expectEffect(world: World, device: Device, call: string, hasEffe
 
 /** Every fifth step of a history removes with `revoke`. That draws no random number. */
 export const revokeIn = ({ world }: Picker): { revoke?: true } => (world.model.step % 5 === 0 ? { revoke: true } : {});
+
+/** A user who is warned of a loss, and goes ahead. */
+export function insisting(call: (force: boolean) => Promise<void>): Promise<void> {
+  return call(false).catch((error: { readonly code?: string }) => {
+    if (error.code !== 'HEARSAY_UNREACHABLE') throw error;
+    return call(true);
+  });
+}

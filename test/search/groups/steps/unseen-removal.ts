@@ -25,7 +25,7 @@ function* steps(picker: Picker): Iterable<Step> {
   yield ['partition', { island: [by] }];
   for (let left = picker.below(3); left >= 0; left -= 1) yield* call(picker.pick([300, 3_000]));
   yield ['goOffline', { device: whom }];
-  yield ['remove', { by, group: remover.name, whom, now: true, ...revokeIn(picker) }];
+  yield ['remove', { by, group: remover.name, whom, force: true, ...revokeIn(picker) }];
   // The others hear of it. The removed device does not, and goes on writing.
   yield ['partition', { island: [whom] }, picker.pick([300, 20_000, 20_000])];
   yield* call(0);

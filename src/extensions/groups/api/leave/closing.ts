@@ -4,6 +4,7 @@
  */
 import { flagsOf } from '../../../../base/argument-checks.ts';
 import { peerId, type PeerId } from '../../../../base/ids.ts';
+import { refuseRemovedOptions } from '../../../../base/removed-options.ts';
 import type { RemoveAndLeaveOperations } from './remove-and-leave-operations.ts';
 import type { AttachmentLifecycle } from '../../attachments/attachment-lifecycle.ts';
 import { FilesOfLeaver } from './files-of-leaver.ts';
@@ -60,12 +61,13 @@ export class Closing {
 
   async leave(options?: Parameters<Group['leave']>[0]): Promise<void> {
     const group = this.#group;
-    const { everywhere, now } = flagsOf(options, { everywhere: false, now: true }, ['successor']);
+    refuseRemovedOptions('leave', options);
+    const { everywhere, force } = flagsOf(options, { everywhere: false, force: false }, ['successor']);
     const given = options?.successor;
     const successor = given === undefined || given === null ? undefined : peerId(given);
     this.#expectToLeave(everywhere, successor);
     if (group.leaving === undefined) {
-      group.leaving = this.#leave(everywhere, now, successor);
+      group.leaving = this.#leave(everywhere, force, successor);
       group.port.closes(group.leaving);
       group.leaving.catch(() => (group.leaving = undefined));
     }
@@ -94,10 +96,10 @@ export class Closing {
       throw refusalOf('not-a-member', group.name);
   }
 
-  async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<void> {
+  async #leave(isEverywhere: boolean, isForced: boolean, successor?: PeerId): Promise<void> {
     const group = this.#group;
     await group.closing;
-    const isHeard = await this.#departures.signGoodbye(isEverywhere, isUrgent, successor, () => {
+    const isHeard = await this.#departures.signGoodbye(isEverywhere, isForced, successor, () => {
       if (group.closing === undefined) throw new UpgradeDue();
     });
     const files = await new FilesOfLeaver(group.shell, group.port.files, group.port.clock).take(this.#files, (cause) =>

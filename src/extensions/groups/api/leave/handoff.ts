@@ -61,35 +61,43 @@ export class Handoff {
 
   /**
    * Waits for the copies, and emits the event `undelivered` if some remain unconfirmed.
-   * @throws HearsayError `HEARSAY_UNREACHABLE` if leaving would certainly lose a document's changes, unless `isUrgent`
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if leaving may delete the only copy of some data, unless `isForced`
    */
-  async run(isUrgent: boolean): Promise<void> {
+  async run(isForced: boolean): Promise<void> {
     await this.#listFiles();
     if (!this.#isDone) await this.#wait();
     const files = [...this.#files.values()];
+    const lastFiles = [...this.#files].flatMap(([file, name]) => (this.#mayBeLastCopy(file) ? name : []));
     // This ends the probes that are still running.
     this.#files.clear();
     const unlogged = await this.#appendDocuments();
-    if (!isUrgent) this.#expectCopiesOf(unlogged);
-    const { shell, peopleList } = this.#group;
-    const absent = this.#barrier.peersAmong(this.#leaving).filter((one) => !peopleList.online$.value.has(one));
+    const { shell, replicas, peopleList } = this.#group;
     const hasNotice = shell.core.map.replica.writersOf(MOVED).some((one) => this.#leaving.includes(one));
+    const notices = hasNotice && this.#members.length === 0 ? [MOVED] : [];
+    const documents = unlogged.filter((name) =>
+      (replicas.all.has(name) ? this.#replicas : shell.core.unconfirmedData.documents).has(name),
+    );
+    if (!isForced) this.#expectNone([...documents, ...lastFiles, ...notices]);
+    const absent = this.#barrier.peersAmong(this.#leaving).filter((one) => !peopleList.online$.value.has(one));
     this.#warn('files', files);
     this.#warn('documents', [...new Set([...this.#replicas.keys(), ...unlogged])]);
     this.#warn("offline devices' unsent data", absent);
-    this.#warn('notices', hasNotice && this.#members.length === 0 ? [MOVED] : []);
+    this.#warn('notices', notices);
   }
 
-  #expectCopiesOf(documents: readonly string[]): void {
-    const { shell, replicas, name: group } = this.#group;
-    const lost = documents.filter((name) =>
-      (replicas.all.has(name) ? this.#replicas : shell.core.unconfirmedData.documents).has(name),
-    );
-    if (lost.length === 0) return;
+  /** Any other file of the user was confirmed earlier, by a member or by a keeper that members use. */
+  #mayBeLastCopy(file: string): boolean {
+    const { keeperFiles, orphans } = this.#attachments;
+    const isAtUnusedKeeper = keeperFiles?.isKept(file, this.#group.keepers) === true;
+    return isAtUnusedKeeper || this.#onlyCopies.files.includes(file) || orphans.some((one) => one.file === file);
+  }
+
+  #expectNone(onlyCopies: readonly string[]): void {
+    if (onlyCopies.length === 0) return;
     throw new HearsayError('HEARSAY_UNREACHABLE', {
-      field: 'now',
-      message: `Leaving "${group}" would lose the last changes of ${lost.join(', ')}. Try again while you and a member have them open, or go ahead all the same with { now: true }.`,
-      value: lost,
+      field: 'force',
+      message: `Leaving "${this.#group.name}" may delete the only copy of ${onlyCopies.join(', ')}. Try again while a member is online, and has the documents open, or go ahead all the same with { force: true }.`,
+      value: onlyCopies,
     });
   }
 

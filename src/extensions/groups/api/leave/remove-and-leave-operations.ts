@@ -66,10 +66,10 @@ export class RemoveAndLeaveOperations {
   /**
    * Removes devices, after catching up with the keepers, and with the members who are online.
    * @param isPerson whether the other devices and the backup keys of their person go, too
-   * @param isUrgent whether to go ahead while members are offline
-   * @param isFinal whether app entries that this device has not seen are revoked, too
+   * @param isForced whether to go ahead while members are offline who cannot hold what they have accepted
+   * @param isFinal whether messages that this device has not seen are revoked, too
    */
-  async remove(shown: readonly PeerId[], isPerson: boolean, isUrgent: boolean, isFinal: boolean): Promise<void> {
+  async remove(shown: readonly PeerId[], isPerson: boolean, isForced: boolean, isFinal: boolean): Promise<void> {
     const [group, barrier] = [this.#group, this.#barrier];
     const devicesNow = (): readonly PeerId[] => (isPerson ? this.#withTheirLinks(this.#withAliases(shown)) : shown);
     await group.command((core) => core.membership.expectRemovable(devicesNow()));
@@ -85,12 +85,8 @@ export class RemoveAndLeaveOperations {
     };
     const authors = (): readonly PeerId[] => this.#authors(devicesNow());
     await withEmbargo([group], devicesNow, async (onWait) => {
-      const unheard = await barrier.beforeCut(
-        barrier.unheard(authors, isUrgent),
-        isFinal ? undefined : authors,
-        onWait,
-      );
-      barrier.decide(shown[0]!, unheard, isUrgent);
+      const unheard = await barrier.beforeCut(barrier.unheard(authors, true), isFinal ? undefined : authors, onWait);
+      barrier.decide(shown[0]!, unheard, isFinal ? 'revocation' : 'removal', isForced);
       await group.command(sign);
     });
     const reason = 'the removed person made a personal link of this member, and can return by it until it is revoked';
@@ -109,7 +105,7 @@ export class RemoveAndLeaveOperations {
    */
   async signGoodbye(
     isEverywhere: boolean,
-    isUrgent: boolean,
+    isForced: boolean,
     successor: PeerId | undefined,
     onUpgradeDue: () => void,
   ): Promise<boolean> {
@@ -135,10 +131,10 @@ export class RemoveAndLeaveOperations {
         isRedacting = core.keepers.unredacted.length > 0;
       });
     await group.logHeldEdits();
-    if (isIn()) await this.#checkStoppedApps(isUrgent);
-    if (isIn()) await this.#handOff(devicesNow(), isUrgent);
+    if (isIn()) await this.#checkStoppedApps(isForced);
+    if (isIn()) await this.#handOff(devicesNow(), isForced);
     if (isRedacting) await this.#awaitRedactions();
-    const unheardOnRoles = successor ? (await barrier.catchUpOnRoles(isUrgent)).onRoles : [];
+    const unheardOnRoles = successor ? (await barrier.catchUpOnRoles(true)).onRoles : [];
     // Even the goodbye of a single device undoes admissions that it has not seen: by its links, and from its backups.
     const mayBeBehind = removesOthers() || (isIn() && (barrier.isOpening || this.#hasLinkKeys));
     const unheard = await barrier.beforeCut(
@@ -148,7 +144,7 @@ export class RemoveAndLeaveOperations {
     if (mayBeBehind && barrier.isUpgradeDue) onUpgradeDue();
     // Catching up may have changed the devices and the roles.
     if (successor || removesOthers()) await group.command(expectAllowed);
-    if (removesOthers()) barrier.decide(our, unheard, isUrgent);
+    if (removesOthers()) barrier.decide(our, unheard, 'removal', isForced);
     barrier.warnUnheardRoles(unheardOnRoles);
     await group.port.leaves(group.name, devicesNow());
     // The user may have typed on during the waits.
@@ -160,22 +156,22 @@ export class RemoveAndLeaveOperations {
     return this.#deliverGoodbye();
   }
 
-  /** @throws HearsayError `HEARSAY_UNREACHABLE` if leaving may lose an app's held edits, unless `isUrgent` */
-  async #checkStoppedApps(isUrgent: boolean): Promise<void> {
+  /** @throws HearsayError `HEARSAY_UNREACHABLE` if leaving may lose an app's held edits, unless `isForced` */
+  async #checkStoppedApps(isForced: boolean): Promise<void> {
     const group = this.#group;
     const apps = group.isReader ? [] : await group.stoppedAppsWithEdits();
     if (apps.length === 0) return;
     const loss = `the edits that ${apps.join(', ')} held at a crash`;
-    if (isUrgent) return group.warn({ name: 'undelivered', reason: `this device is leaving, and may lose ${loss}` });
-    const message = `Leaving "${group.name}" may lose ${loss}. Run each app first, or go ahead all the same with { now: true }.`;
-    throw new HearsayError('HEARSAY_UNREACHABLE', { field: 'now', message, value: apps });
+    if (isForced) return group.warn({ name: 'undelivered', reason: `this device is leaving, and may lose ${loss}` });
+    const message = `Leaving "${group.name}" may lose ${loss}. Run each app first, or go ahead all the same with { force: true }.`;
+    throw new HearsayError('HEARSAY_UNREACHABLE', { field: 'force', message, value: apps });
   }
 
   /** Waits until the user's files and the open documents have a copy elsewhere, if anybody stays to need them. */
-  async #handOff(leaving: readonly PeerId[], isUrgent: boolean): Promise<void> {
+  async #handOff(leaving: readonly PeerId[], isForced: boolean): Promise<void> {
     const [group, barrier] = [this.#group, this.#barrier];
     if (group.people.every(({ devices }) => devices.every((device) => leaving.includes(device)))) return;
-    await new Handoff(group, barrier, this.#files, leaving).run(isUrgent);
+    await new Handoff(group, barrier, this.#files, leaving).run(isForced);
   }
 
   /**

@@ -2,7 +2,7 @@
 import { primitives } from '../../../../base/crypto/index.ts';
 import type { PeerId } from '../../../../base/ids.ts';
 import { peopleWith, type Grant } from '../grants.ts';
-import type { Member, MembershipLog, OwnProfile, Roles } from '../membership-log.ts';
+import type { HeldDevice, MembershipLog, OwnProfile, Roles } from '../membership-log.ts';
 import { BaseMembershipLog } from '../base-membership-log.ts';
 import { CREATION, type Statement } from '../statement-types.ts';
 import { heldGrant } from './held-grant.ts';
@@ -126,10 +126,11 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     yield bodyFor({ ...add, ...(isAutomatic && { knew }), ...(after > 0 && { after }) });
   }
 
-  hold(member: Pick<Member, 'device' | 'person'>, last: number, sign: (body: object) => Uint8Array): void {
+  hold(held: HeldDevice, sign: (body: object) => Uint8Array): void {
     const { our, roster } = this;
+    const { last } = held;
     if (!this.mayRead(our) || !this.mayAdd() || !this.roles.mayInvite || this.removalsLeft <= 1) return;
-    const add = heldGrant(roster, our, member, last);
+    const add = heldGrant(roster, our, held);
     if (add === undefined) return;
     const grant = sign(bodyFor(add));
     const end: Statement = { type: 'remove', ...roster.origin(our), ends: [this.idOf(grant)], keeps: [], upTo: last };

@@ -3,7 +3,7 @@ import { signal, type Signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { StillThere } from '../../../../extensions/devices/me-types.ts';
-import { restoredText, STALE_BACKUP_TEXT, stillThereText } from '../../group-event-wording.ts';
+import { restoredText, STALE_BACKUP_TEXT, stillThereText, unsentText } from '../../group-event-wording.ts';
 import type { BackupDownload } from '../../page-protocol.ts';
 import { Devices } from './devices.tsx';
 import { Dialog } from './dialog.tsx';
@@ -127,11 +127,14 @@ const NOBODY = 'nobody';
 
 function Conversation(): VNode | null {
   const [chosen, choose] = useState(NOBODY);
+  const [unsent, warn] = useState<readonly string[]>([]);
   const group = conversation.value;
   if (group === '') return null;
   const heirs = myRole.value === 'owner' ? othersIn(group) : [];
   const successor = heirs.find((id) => id === chosen);
-  const leave = () => ask({ do: 'leave', group, ...(successor !== undefined && { successor }) });
+  const force = unsent.length > 0;
+  const leave = async (): Promise<void> =>
+    warn((await ask({ do: 'leave', group, force, ...(successor !== undefined && { successor }) })) as string[]);
   return (
     <section class="part">
       <h3>{titleOf(group)}</h3>
@@ -153,7 +156,12 @@ function Conversation(): VNode | null {
           </select>
         </p>
       )}
-      <ConfirmButton question="Leave it" answer="Yes, leave for good" work={leave} />
+      {force && (
+        <p class="problem" role="alert">
+          {unsentText(unsent)}
+        </p>
+      )}
+      <ConfirmButton question="Leave it" answer={force ? 'Leave anyway' : 'Yes, leave for good'} work={leave} />
     </section>
   );
 }

@@ -261,7 +261,7 @@ describe('the end of a link', () => {
     const dan = await family.opener(dans);
     await dan.invite(dan.me);
     await dan.leave();
-    await ann.visit(() => family.until(ann.board.setRole(ann.person('Fay').id, 'admin', { now: true })));
+    await ann.visit(() => family.until(ann.board.setRole(ann.person('Fay').id, 'admin')));
     await bob.remove('Eve');
     await family.pass();
     const warned = bob.events.filter(({ name }) => name === 'open-link').map(({ person }) => person);

@@ -54,7 +54,7 @@ test.each([2, 3] as const)(
   async (version) => {
     const { world, bob, dan, eve } = await circle(version);
     await eve.stop();
-    await world.until(bob.trip.remove(eve.id));
+    await world.until(bob.trip.remove(eve.id, { force: true }));
     await expectDelivery(world, bob, dan);
     await dan.stop();
     await eve.start();

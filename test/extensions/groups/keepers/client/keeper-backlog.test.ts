@@ -29,17 +29,15 @@ test.each([
   await cat.stop();
   if (revoke) await kim.stop();
   world.latencyMs = 300;
-  await world.until((await ann.start()).trip.remove(cat.id, { revoke, now: false }));
+  await world.until((await ann.start()).trip.remove(cat.id, { revoke }));
   if (revoke) await kim.start({ storeForFriends: true });
   expect([(await itemsAt(world, ann))[0]!.length, ann.eventNames]).toEqual([count, []]);
 });
 
-test('a keeper that is offline fails now: false, and is otherwise named in unheard, without a wait', async () => {
+test('a keeper that is offline is named in unheard, without a wait', async () => {
   const { world, ann, cat, kim } = await withKeeper();
   for (const device of [cat, kim]) await device.stop();
   await world.settle();
-  const refusal = { code: 'HEARSAY_UNREACHABLE', value: [`keeper ${kim.id.slice(0, 8)}`] };
-  await expect(world.until(ann.trip.remove(cat.id, { now: false }))).rejects.toMatchObject(refusal);
   const beforeMs = world.time.nowMs;
   await world.until(ann.trip.remove(cat.id));
   expect(world.time.nowMs - beforeMs).toBeLessThan(1_000);
@@ -50,7 +48,7 @@ test('an offline keeper does not matter while the removed device is online', asy
   const { world, ann, cat, kim } = await withKeeper();
   await kim.stop();
   await world.settle();
-  await world.until(ann.trip.remove(cat.id, { now: false }));
+  await world.until(ann.trip.remove(cat.id));
   expect([ann.people, ann.eventNames]).toEqual([['Ann: 1'], []]);
 });
 
@@ -75,7 +73,7 @@ test.each([
   await next.stop();
   await next.start();
   await world.settle();
-  const result = await world.until(next.node.me.remove(cat.id, { now: true }));
+  const result = await world.until(next.node.me.remove(cat.id));
   expect([result, result.unread]).toEqual([[], ['trip']]);
   expect(next.events).toContainEqual(expect.objectContaining({ name: 'unheard', keepers: [kim.id] }));
 });
@@ -97,7 +95,7 @@ test.each([
   if (!isUp) await relay.stop();
   world.latencyMs = 700;
   const next = await world.device('Cat', { backup, keepers });
-  const { unread } = await world.until(next.node.me.remove(cat.id, { now: true }));
+  const { unread } = await world.until(next.node.me.remove(cat.id));
   const named = next.events.flatMap((event) => event.keepers ?? []);
   expect([unread, named, ...(await itemsAt(world, next))]).toEqual(
     isUp ? [[], [], ['only at the keeper']] : [['trip'], keepers, []],

@@ -97,7 +97,7 @@ test('a text leaves a closed store, although the keeper was offline and the auth
   const { world, ann, bob, dan, cat, copies, visit, takeBack } = await circle();
   await ann.say(SECRET);
   await ann.say('after');
-  await world.until(ann.trip.remove(dan.id, { now: true }));
+  await world.until(ann.trip.remove(dan.id));
   await world.settle();
   await cat.stop();
   await takeBack();
@@ -133,7 +133,7 @@ async function pair(isFriend: boolean = true) {
   await bob.say('hello');
   await bob.stop();
   for (const text of [SECRET, 'after']) await ann.say(text);
-  const removeBob = (): Promise<void> => world.until(ann.trip.remove(bob.id, { now: true })).then(() => world.settle());
+  const removeBob = (): Promise<void> => world.until(ann.trip.remove(bob.id)).then(() => world.settle());
   const takeBack = (): Promise<unknown> => world.until(ann.trip.takeBack(ann.trip.history[1]!.id));
   /** The texts that Bob has after he has met only the keeper. */
   const bobReads = async (): Promise<unknown[]> => {

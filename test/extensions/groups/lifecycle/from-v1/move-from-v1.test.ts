@@ -112,7 +112,7 @@ describe('a saved group', () => {
     await update(world, bob);
     const cat = await (await world.device('Cat')).join(bob);
     await cat.say('Cat');
-    await done(world, bob.trip.remove(mal.id));
+    await done(world, bob.trip.remove(mal.id, { force: true }));
     await expectAlone(world, [bob, cat], ['Ann', 'Bob', 'Cat'], ['Cat']);
     await startAll(world, bob, cat);
     await done(world, bob.trip.upgrade());
@@ -241,7 +241,7 @@ describe('the v1 store at a keeper', () => {
   test('supplies signed data, but no change to a document, after a removal', async () => {
     const { world, ann, bob, mal } = await atKeeper();
     await update(world, ann);
-    await done(world, ann.trip.remove(mal.id));
+    await done(world, ann.trip.remove(mal.id, { force: true }));
     await ann.stop();
     await mal.start();
     await writeOn012(world, mal, 'poison');

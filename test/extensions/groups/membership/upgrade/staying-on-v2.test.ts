@@ -66,14 +66,14 @@ test('a node that stays on v2 gains nothing by that once v3 has restricted or re
   for (const one of [bob, cat]) await one.befriend(ann);
   await done(world, ann.trip.upgrade());
   await done(world, ann.trip.setRole(bob.id, 'admin'));
-  await done(world, ann.trip.setRole(mal.id, 'reader'));
+  await done(world, ann.trip.setRole(mal.id, 'reader', { force: true }));
   await mal.say('as a reader');
-  await done(world, mal.trip.remove(bob.id));
+  await done(world, mal.trip.remove(bob.id, { force: true }));
   await stayingOnV2(world, 'Puppet', mal);
   expect([rolesAt(ann), ann.texts]).toEqual(['Ann: owner, Bob: admin, Cat: member, Mal: reader', []]);
-  await done(world, bob.trip.remove(mal.id));
+  await done(world, bob.trip.remove(mal.id, { force: true }));
   await mal.say('removed');
-  await done(world, mal.trip.remove(cat.id));
+  await done(world, mal.trip.remove(cat.id, { force: true }));
   await bob.say('secret');
   for (const one of [ann, bob, cat])
     expect([rolesAt(one), one.texts]).toEqual(['Ann: owner, Bob: admin, Cat: member', ['secret']]);
@@ -90,7 +90,7 @@ test('a removal under v2 holds, and members are told that it revokes what its ta
   await done(world, ann.trip.upgrade());
   const dan = await (await world.device('Dan')).join(cat);
   await cat.say('v3');
-  await done(world, bob.trip.remove(cat.id));
+  await done(world, bob.trip.remove(cat.id, { force: true }));
   await ann.say('secret');
   expect([rolesAt(ann), ann.texts]).toEqual(['Ann: owner, Bob: member', ['v2', 'secret']]);
   expect(ann.events.flatMap(({ name, person }) => (name === 'revoked' ? [person] : []))).toEqual([cat.id, dan.id]);

@@ -137,7 +137,7 @@ test.each(['both', 'the author'])(
 test('a document at a keeper reaches a member who missed a removal and then an upgrade', async () => {
   const { world, bob, cat, mal } = await atKeeper();
   await startAll(world, bob);
-  await done(world, bob.trip.remove(mal.id));
+  await done(world, bob.trip.remove(mal.id, { force: true }));
   await done(world, bob.trip.upgrade());
   await stopAll(bob);
   await poison(world, mal);
@@ -151,7 +151,7 @@ test.each(['before', 'after'])(
     const { world, bob, mal, keeper } = await atKeeper();
     await stopAll(keeper);
     await startAll(world, bob);
-    await done(world, bob.trip.remove(mal.id));
+    await done(world, bob.trip.remove(mal.id, { force: true }));
     await done(world, bob.trip.upgrade());
     if (when === 'before') await read(world, bob);
     await keeper.start({ storeForFriends: true });

@@ -370,7 +370,7 @@ test('a removal that drops only the upgrade notice reports no revoked message', 
   await done(world, cat.trip.upgrade());
   await stopAll(bob, cat);
   await startAll(world, ann);
-  await done(world, ann.trip.remove(cat.id));
+  await done(world, ann.trip.remove(cat.id, { force: true }));
   await startAll(world, bob);
   expect([bob.people, bob.events]).toEqual([['Ann: 1', 'Bob: 1'], []]);
 });

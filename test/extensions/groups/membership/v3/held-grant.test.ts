@@ -1,4 +1,4 @@
-/** A removal keeps the app entries that a remaining member had accepted. */
+/** A removal keeps the messages and app entries that a remaining member had accepted. */
 import { expect, test } from '@jest/globals';
 import { PREVIOUS, versionOf } from '../../../../support/version.ts';
 import { addAt, itemsAt, listAt } from '../../support/list-app.ts';
@@ -42,7 +42,7 @@ test.each([
   const world = new Timed();
   const [ann, laptop] = await world.group('Ann', 'Bob');
   const phone = await laptop.link();
-  await unseen(world, phone, laptop, [ann], () => phone.node.me.remove(laptop.id, { now: true, revoke }));
+  await unseen(world, phone, laptop, [ann], () => phone.node.me.remove(laptop.id, { revoke }));
   expect(await itemsAt(world, ann, phone)).toEqual([items, items]);
 });
 
@@ -74,7 +74,7 @@ test('a held grant keeps the entries of a former reader, and revives none that a
   await ann.stop();
   await addAt(world, cat, 'void');
   for (const device of [bob, cat]) await device.stop();
-  await world.until((await ann.start()).trip.setRole(cat.id, 'reader'));
+  await world.until((await ann.start()).trip.setRole(cat.id, 'reader', { force: true }));
   for (const device of [bob, cat]) await device.start();
   await world.settle();
   await world.until(ann.trip.setRole(cat.id, 'member'));
@@ -93,4 +93,74 @@ test.each(['first', 'later'])('a member on 0.12 agrees on the calls of a %s devi
   const atDan = await listAt(world, dan, withGossip);
   expect([...(await itemsAt(world, ann, bob)), atDan.items]).toEqual([['unseen'], ['unseen'], ['unseen']]);
   expect(dan.people).toEqual(ann.people);
+});
+
+test.each([
+  [false, ['mat']],
+  [true, []],
+])(
+  'a removal with revoke: %s leaves %j of the chat that a member had read, also beside 0.12',
+  async (revoke, texts) => {
+    const world = new Timed();
+    const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+    const dan = await (await oldDevice(world, 'Dan')).join(ann);
+    await ann.stop();
+    await cat.say('mat');
+    for (const device of [bob, cat, dan]) await device.stop();
+    await world.until((await ann.start()).trip.remove(cat.id, { revoke }));
+    for (const device of [bob, dan]) await device.start();
+    await world.settle();
+    expect([ann.texts, bob.texts, dan.texts]).toEqual([texts, texts, texts]);
+    expect([ann.eventNames, dan.people]).toEqual([revoke ? ['unheard'] : [], ann.people]);
+  },
+);
+
+test.each([
+  [false, ['Dan: booked']],
+  [true, []],
+])(
+  "with revoke: %s, a removed member's unseen newcomer goes, and leaves %j, also beside 0.12",
+  async (revoke, lines) => {
+    const world = new Timed();
+    const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+    const eve = await (await oldDevice(world, 'Eve')).join(ann);
+    await ann.stop();
+    const dan = await (await world.device('Dan')).join(cat);
+    await dan.say('booked');
+    for (const device of [bob, cat, dan, eve]) await device.stop();
+    await world.until((await ann.start()).trip.remove(cat.id, { revoke }));
+    for (const device of [bob, eve]) await device.start();
+    await world.settle();
+    await (await dan.start()).say('still here');
+    await bob.say('secret');
+    for (const { trip, people } of [ann, bob, eve]) {
+      expect(trip.history.map(({ from, data }) => `${from.name}: ${data}`)).toEqual([...lines, 'Bob: secret']);
+      expect(people).toEqual(['Ann: 1', 'Bob: 1', 'Eve: 1']);
+    }
+    expect([dan.texts.includes('secret'), dan.eventNames.includes('removed')]).toEqual([false, true]);
+  },
+);
+
+test('a lost device goes at once, although a member who may not invite is away', async () => {
+  const world = new Timed();
+  const [laptop, bob] = await world.group('Ann', 'Bob');
+  const phone = await laptop.link();
+  await world.until(laptop.trip.setInviters('admins'));
+  for (const device of [bob, phone]) await device.stop();
+  await world.settle();
+  expect(await world.until(laptop.node.me.remove(phone.id))).toEqual([]);
+  expect([laptop.people, laptop.eventNames]).toEqual([['Ann: 1', 'Bob: 1'], ['unheard']]);
+});
+
+test('now is refused with its reason', async () => {
+  const [ann, bob] = await new Timed().group('Ann', 'Bob');
+  const now = { now: true } as never;
+  const { trip, node } = ann;
+  for (const call of [
+    trip.remove(bob.id, now),
+    node.me.remove(bob.id, now),
+    trip.setRole(bob.id, 'reader', now),
+    trip.leave(now),
+  ])
+    await expect(call).rejects.toThrow('Expected `now` to be left out, since');
 });
