@@ -18,11 +18,13 @@ const run = promisify(execFile);
 /** @type {Scenario} */
 export const scenario = {
   name: 'groups',
-  about: `One person has groups that are as long as a group gets by default, so each new message takes the place of the oldest. "CPU to open" is that of a new process that starts the node and opens all groups with \`latest: ${LATEST}\`, without the import. "CPU to send" is for one message, until it is on disk.`,
+  about: `One person has long groups. "CPU to open" is that of a new process that starts the node and opens all groups with \`latest: ${LATEST}\`, without the import. "Until shown" and the heap, with its buffers, are those of a process that opens them with the defaults. "CPU to send" is for one message, until it is on disk.`,
   systems: ['hearsay'],
   headline: 'openCpuMs',
   columns: [
     { name: 'openCpuMs', title: 'CPU to open, ms', digits: 0, spread: true },
+    { name: 'shownMs', title: 'until shown, ms', digits: 0, spread: true },
+    { name: 'heapMib', title: 'heap MiB', digits: 0 },
     { name: 'sendCpuMs', title: 'CPU to send, ms', digits: 2, spread: true },
   ],
   settings: ({ topics = 10, messages = 10_000 }) => [{ groups: topics, messages }],
@@ -37,7 +39,9 @@ export const scenario = {
       for (let i = 0; i < ONE_BY_ONE; i += 1) await group.send('Shall we meet at eight?');
       const { user, system } = process.cpuUsage(before);
       await node.close();
-      return { openCpuMs: await openCpuMs(dir, groups), sendCpuMs: (user + system) / 1000 / ONE_BY_ONE };
+      const { cpuMs: openCpuMs } = await open(dir, groups, { latest: LATEST });
+      const { shownMs, heapMib } = await open(dir, groups, {});
+      return { openCpuMs, shownMs, heapMib, sendCpuMs: (user + system) / 1000 / ONE_BY_ONE };
     } finally {
       await rm(dir, { recursive: true });
     }
@@ -47,19 +51,24 @@ export const scenario = {
 /**
  * @param {string} dir
  * @param {number} groups
+ * @param {{ latest?: number }} options
+ * @returns {Promise<{ cpuMs: number, shownMs: number, heapMib: number }>}
  */
-async function openCpuMs(dir, groups) {
+async function open(dir, groups, options) {
   const code = `
     import { createNode } from 'hearsay';
-    const before = process.cpuUsage();
+    const [before, beganMs] = [process.cpuUsage(), performance.now()];
     const node = await createNode({ dir: ${JSON.stringify(dir)}, listen: false });
-    const open = (_, i) => node.group(\`group \${i}\`, { latest: ${LATEST} });
+    const open = async (_, i) => (await node.group(\`group \${i}\`, ${JSON.stringify(options)})).history;
     await Promise.all(Array.from({ length: ${groups} }, open));
     const { user, system } = process.cpuUsage(before);
-    console.log((user + system) / 1000);
+    const shownMs = performance.now() - beganMs;
+    gc();
+    const { heapUsed, arrayBuffers } = process.memoryUsage();
+    console.log(JSON.stringify({ cpuMs: (user + system) / 1000, shownMs, heapMib: (heapUsed + arrayBuffers) / 2 ** 20 }));
     await node.close();`;
-  const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', code], {
+  const { stdout } = await run(process.execPath, ['--expose-gc', '--input-type=module', '--eval', code], {
     cwd: fileURLToPath(new URL('..', import.meta.url)),
   });
-  return Number(stdout);
+  return JSON.parse(stdout);
 }

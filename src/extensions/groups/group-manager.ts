@@ -15,7 +15,6 @@ import { parseInvite } from '../../pals/invite-link.ts';
 import { credentialsOf } from './keys/group-credentials.ts';
 import type { GroupWelcome } from './invites/group-registry-agent.ts';
 import { GroupRegistry, type GroupRegistryHost } from './invites/group-registry.ts';
-import type { Retention } from './messages/message-store.ts';
 import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group-types.ts';
 import type { InviteAdmission } from './invites/invite-admission.ts';
@@ -237,7 +236,7 @@ export class GroupManager {
   }
 
   async #open<T>(name: string, create: boolean, options: GroupOptions<T>): Promise<AnyHandle> {
-    const keep = this.#retentionOf(options);
+    const keep = retentionOf(options, maxChatBytes(this.#port.limits));
     if (!create && !(await this.running.has(name))) throw noGroupError(name);
     return this.running.open(name, keep);
   }
@@ -288,7 +287,7 @@ export class GroupManager {
     const { bring } = flagsOf({ bring: options.bring }, { bring: false });
     // Otherwise the inviter, who names the group, would choose which notes it gets.
     expect(!bring || as !== undefined, 'as', 'to name the group that `bring` takes along', as);
-    const keep = this.#retentionOf(options);
+    const keep = retentionOf(options, maxChatBytes(this.#port.limits));
     if (flagsOf({ wait: options.wait }, { wait: false }).wait) return this.#acceptPatiently(link, options);
     const route = this.#routeOf(link);
     // An ordinary invite notes in this very turn whether the group `as` exists.
@@ -367,11 +366,5 @@ export class GroupManager {
     }
     const group = this.registry.groups.get(name)!;
     return { name, ...credentialsOf(group), person: invite.isOwn === true ? (group.person ?? this.#port.our) : device };
-  }
-
-  /** Validates the options, and returns the retention that they set, or `undefined` if they leave it to the app. */
-  #retentionOf<T>(options: GroupOptions<T>): Retention | undefined {
-    const retention = retentionOf(options, maxChatBytes(this.#port.limits));
-    return options.claim === false ? undefined : retention;
   }
 }

@@ -120,7 +120,6 @@ test('a merge of private groups prunes no message that the retention of the app 
   const phone = await laptop.link();
   const options = { retention: { bytes: 30 * 2 ** 20 } };
   await phone.stop();
-  // Each device writes 9 MB, so together they exceed the default retention of 16 MiB.
   const write = async ({ node }: typeof phone): Promise<void> => {
     const notes = await node.group('notes', options);
     for (let i = 0; i < 9; i += 1) await notes.send(`${node.id} ${i} ${'x'.repeat(1_000_000)}`);

@@ -25,6 +25,7 @@ import { PersonalStore } from '../history/personal-store.ts';
 import { RoleCalls } from './role-calls.ts';
 import { Sending } from './sending.ts';
 import { isCoveredBy } from './app-replica-registry.ts';
+import { KEEP_ALL } from '../messages/retention.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import { SyncBarrier } from './sync-barrier.ts';
 
@@ -167,7 +168,8 @@ export class GroupHandle<T = unknown> extends GroupContext implements Group<T> {
   use(options: Pick<GroupOptions<T>, 'schema' | 'latest' | 'files'>): void {
     const { files = {} } = options;
     this.files.use(files);
-    this.#view.use(options);
+    const { messages } = this.shell.core.messageStore.retention;
+    this.#view.use(options, messages === KEEP_ALL.messages ? 0 : messages);
   }
 
   /** Tells the members that this device goes offline, and ends all streams. The shell runs on. */

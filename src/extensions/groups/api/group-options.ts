@@ -4,11 +4,8 @@ import { HearsayError } from '../../../base/errors.ts';
 import { refuseRemovedOptions } from '../../../base/removed-options.ts';
 import { isName, MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
 import { isSchema } from '../../../marks/schema-validation.ts';
-import type { Retention } from '../messages/message-store.ts';
+import { KEEP_ALL, type Retention } from '../messages/retention.ts';
 import type { GroupOptions } from '../group-types.ts';
-
-/** The default retention (our choice: a year of chat, with photos, which phones can afford). */
-export const DEFAULT_RETENTION: Retention = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function expectName(field: string, name: unknown): void {
@@ -41,12 +38,12 @@ export function groupOptionsOf<Options extends GroupOptions>(
 }
 
 /**
- * Validates a group's options, and fills in the default retention.
- * @returns {@link DEFAULT_RETENTION} itself if the options have no retention
+ * Validates a group's options.
+ * @returns the retention that they set, if any
  * @param maxBytes the highest allowed value of `retention.bytes`
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
-export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Retention {
+export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Retention | undefined {
   const { schema, retention = {}, latest, files = {} } = options;
   if (schema !== undefined && !isSchema(schema))
     throw bad('schema', 'to be a Standard Schema, such as one of zod', schema);
@@ -58,7 +55,7 @@ export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Rete
     if (!Number.isSafeInteger(value) || value < 1 || value > max)
       throw bad(`retention.${field}`, `to be a whole number from 1 to ${max}`, value);
   }
-  return options.retention === undefined ? DEFAULT_RETENTION : { ...DEFAULT_RETENTION, ...retention };
+  return options.retention && { ...KEEP_ALL, ...retention };
 }
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */

@@ -14,7 +14,8 @@ import { FORK, ForkRepair } from '../messages/fork-repair.ts';
 import { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import { SharedMapWiring, MAP, type GroupMapPort } from '../sync/shared-map-wiring.ts';
 import { MembershipWriter } from '../membership/membership-writer.ts';
-import { MessageStore, type Retention } from '../messages/message-store.ts';
+import { MessageStore } from '../messages/message-store.ts';
+import type { Retention } from '../messages/retention.ts';
 import { MessageLog, type Entry } from '../messages/message-log.ts';
 import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';
 import { NeighbourSync } from '../sync/neighbour-sync.ts';
@@ -41,7 +42,7 @@ export interface OwnDevice {
   readonly our: PeerId;
   /** A live view of the group's saved values. */
   readonly saved: SavedValues;
-  readonly limits: Pick<NodeLimits, 'maxPayloadBytes' | 'maxLogBytes'>;
+  readonly limits: Pick<NodeLimits, 'maxPayloadBytes' | 'maxSavedBytes' | 'maxLogBytes'>;
   /** Whether the device has a folder for files. Only then do they enter the unconfirmed data. */
   readonly storesFiles?: boolean;
   /** Whether new data must stay on this device, because a removal waits for keepers. */
@@ -162,7 +163,7 @@ export class CoreComponents {
       ephemeral,
     });
     const entries = restore(saved, protocol.messages, members, ring, log, messageStore.blocks);
-    messageStore.reviewRetention(limits.maxLogBytes);
+    messageStore.quota.restored(log.bytes);
     this.map = this.#makeMap(common, credentials, entries);
     this.#addReplicas(take);
     this.author = new LocalAuthor(this, credentials.began === 1, profile.past);

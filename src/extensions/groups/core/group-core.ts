@@ -4,11 +4,12 @@
  * the app. It is synchronous, and can be rebuilt from the saved values, so a failed event loses only its own changes.
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { isOfApp } from '../messages/app-entry-log.ts';
 import { APP_HOLES } from '../messages/app-entry-manager.ts';
 import { CoreComponents } from './core-components.ts';
 import { directReceipt } from '../messages/direct-receipts.ts';
-import type { Retention } from '../messages/message-store.ts';
-import type { Entry, MessageFields } from '../messages/message-log.ts';
+import type { Retention } from '../messages/retention.ts';
+import { isTakeBack, type Entry, type MessageFields } from '../messages/message-log.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { EventOutcome } from './event-outcome.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
@@ -58,6 +59,7 @@ export class GroupCore extends CoreComponents {
     if (ring.current === undefined) sync.missed(['secrets'], nowMs);
     if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
     neighbours.tick();
+    messageStore.reviewQuota();
     // A broadcast change may have missed a member. Rate-limited, since each poll summarises all replicas, and an app
     // that opens a hundred documents ticks a hundred times.
     if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
@@ -103,7 +105,9 @@ export class GroupCore extends CoreComponents {
   }
 
   append(fields: MessageFields): void {
-    if (this.roles?.refusesToWrite(fields) !== true) this.author.append(fields);
+    if (this.roles?.refusesToWrite(fields) === true) return;
+    if (this.messageStore.isAtQuota && !isOfApp(fields) && !isTakeBack(fields)) return this.event.refuse('chat-full');
+    this.author.append(fields);
   }
 
   sendEphemeral(kind: string, data: unknown): number | undefined {

@@ -20,7 +20,7 @@ import type { LoadBroadcast } from '../../../runtime/host/broadcast-registry.ts'
 import { CommandCommitBatcher, type CommandAnswer } from './command-commit-batcher.ts';
 import { isBelow, topicOf, versionOf, type GroupCredentials } from '../keys/group-credentials.ts';
 import { GroupCore } from './group-core.ts';
-import type { Retention } from '../messages/message-store.ts';
+import type { Retention } from '../messages/retention.ts';
 import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';
 import type { Keeper } from '../group-types.ts';
 import type { FilesContext } from '../files/file-api-interfaces.ts';

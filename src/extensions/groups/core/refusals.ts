@@ -1,5 +1,6 @@
 /** Maps the reasons for which a group's core refuses a command to the errors that an app gets. */
 import { HearsayError, type ErrorCode } from '../../../base/errors.ts';
+import { WAY_OUT } from '../messages/retention.ts';
 
 /** The error code and message for each reason. `$` stands for the name of the group. */
 export type Refusals = Readonly<Record<string, readonly [ErrorCode, string]>>;
@@ -21,6 +22,7 @@ const REFUSALS: Refusals = {
     'HEARSAY_OVERLOADED',
     'Members who are online can get at most 50 messages a second from you. Send fewer, or without `ephemeral: true`.',
   ],
+  'chat-full': ['HEARSAY_TOO_LARGE', `The chat of "$" has used its quota, and no message is evicted. ${WAY_OUT}`],
   full: [
     'HEARSAY_OVERLOADED',
     'There is no more room in "$", or 32 devices that you let in are still there, or this device has let in 128 in all. Somebody else can invite.',

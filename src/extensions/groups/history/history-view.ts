@@ -7,6 +7,8 @@ import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /** The default number of messages that `showOlder` adds (our choice: a few screens). */
 const OLDER = 100;
+/** The default number of messages that a history begins with (our choice: a year of chat, which phones can afford). */
+const LATEST = 10_000;
 
 export class HistoryView<T> {
   readonly history: History<T>;
@@ -30,11 +32,15 @@ export class HistoryView<T> {
     return [this.#new, this.#list$];
   }
 
-  /** Applies the options with which the app opens the group, perhaps not for the first time. */
-  use({ schema, latest }: Pick<GroupOptions<T>, 'schema' | 'latest'>): void {
+  /**
+   * Applies the options with which the app opens the group, perhaps not for the first time.
+   * @param retained the number of messages that the app has chosen to retain, and so expects to see
+   */
+  use({ schema, latest }: Pick<GroupOptions<T>, 'schema' | 'latest'>, retained: number): void {
     if (schema !== undefined) this.show(this.history.reread({ schema }));
     // A second opener never shortens the history, because the first may rely on all of it.
-    if (latest === undefined || !this.#isOpened) this.history.showOlder(latest);
+    if (latest === undefined) this.history.showOlder(Math.max(LATEST, retained) - this.history.messages.length);
+    else if (!this.#isOpened) this.history.showOlder(latest);
     this.#isOpened = true;
     this.listSoon();
   }

@@ -164,14 +164,14 @@ export class History<T> {
   }
 
   /** Prepends up to this many older messages to the history. They are not emitted as new. */
-  showOlder(count: number = Infinity): void {
+  showOlder(count: number): void {
     const taken: Stored<T>[] = [];
     const take = (entry: Entry): void => {
       this.#order.add(entry);
       const stored = this.#store(idOf(entry.author, entry.number), entry, false, true);
       if (this.#read(stored)) taken.push(stored);
     };
-    if (count === Infinity) {
+    if (count >= this.#scrollback.size) {
       const all = this.#scrollback.takeAll();
       for (const entry of all) this.#changes.add(entry);
       all.forEach(take);

@@ -10,6 +10,10 @@ export class ScrollbackIterator {
   /** Each author's messages, sorted by number, which is also their order in the group. */
   readonly lines: Map<PeerId, Entry[]> = new Map<PeerId, Entry[]>();
 
+  get size(): number {
+    return this.lines.values().reduce((sum, { length }) => sum + length, 0);
+  }
+
   clear(): void {
     this.lines.clear();
   }

@@ -5,7 +5,7 @@ import { isName } from '../../../marks/name-validation.ts';
 import { credentialsOf, idOfGroup, versionOf } from '../keys/group-credentials.ts';
 import type { GroupWelcome } from './group-registry-agent.ts';
 import type { GroupRegistry } from './group-registry.ts';
-import type { Retention } from '../messages/message-store.ts';
+import type { Retention } from '../messages/retention.ts';
 import type { JoinRoute } from './invite-redemption-client.ts';
 import type { AnyHandle } from '../lifecycle/open-group-registry.ts';
 import type { RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';

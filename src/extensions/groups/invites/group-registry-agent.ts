@@ -27,7 +27,7 @@ import {
   type GroupCredentials,
 } from '../keys/group-credentials.ts';
 import { legacyInvites, forgetLegacyInvites } from './legacy-invites.ts';
-import type { Retention } from '../messages/message-store.ts';
+import type { Retention } from '../messages/retention.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
 /** The name of the agent, run by every node, that saves the list of the node's groups and answers invited newcomers. */

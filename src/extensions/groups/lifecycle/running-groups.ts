@@ -6,7 +6,6 @@ import { Subject, type Observable } from 'rxjs';
 import type { Agent } from '../../../base/agent.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { maxChatBytes } from '../../../base/limits.ts';
 import { lazily } from '../../../base/util/lazy-import.ts';
 import type { Invites } from '../../../pals/invites.ts';
 import { idOfGroup, isBelow, NEWEST_PROTOCOL, successorOf, topicOf } from '../keys/group-credentials.ts';
@@ -16,10 +15,9 @@ import type { PendingLeaves } from './pending-leaves.ts';
 import type { Person } from '../group-types.ts';
 import type { RunningAgent } from '../invites/running-agent-interface.ts';
 import type { LinkOptions } from '../api/group-handle-ports.ts';
-import type { Retention } from '../messages/message-store.ts';
+import { KEEP_ALL, type Retention } from '../messages/retention.ts';
 import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
 import { OpenGroupRegistry, type AnyHandle } from './open-group-registry.ts';
-import { DEFAULT_RETENTION } from '../api/group-options.ts';
 import type * as chunk from '../group-chunk.ts';
 import { BackgroundGroups } from './background-groups.ts';
 import type { MeetingPort } from '../presence/meet-members.ts';
@@ -60,11 +58,6 @@ export class RunningGroups {
   readonly #registry: GroupRegistry;
   readonly #links: SharedLinks;
   readonly #open = new OpenGroupRegistry();
-  /**
-   * Groups that the app has not opened yet, but the page, the command, or the node for its own work, such as admitting
-   * a newcomer. Until the app does, each runs with its saved retention, or else with `#fullRetention`.
-   */
-  readonly #unclaimed = new WeakSet<AnyHandle>();
   readonly background: BackgroundGroups;
   #isClosed = false;
   /** The {@link visit}s in progress, by topic. */
@@ -118,7 +111,7 @@ export class RunningGroups {
     const code = await load();
     if (this.#isClosed) return;
     const run = async (group: SavedGroup): Promise<GroupShell> => {
-      const shell = await code.runGroup(this.#port, group, this.#fullRetention);
+      const shell = await code.runGroup(this.#port, group, KEEP_ALL);
       code.meetMembers(this.#port, shell);
       shell.earlier = group.before && (await run(group.before).catch(() => undefined));
       return shell;
@@ -151,7 +144,7 @@ export class RunningGroups {
     const earlier = this.#visits.get(topic);
     const visit = async (): Promise<T> => {
       if (earlier !== undefined) await earlier;
-      const shell = await (await load()).runGroup(this.#port, group, this.#fullRetention, this.#isOwn);
+      const shell = await (await load()).runGroup(this.#port, group, KEEP_ALL, this.#isOwn);
       let hasFailed = true;
       try {
         const result = await look(shell);
@@ -178,12 +171,6 @@ export class RunningGroups {
 
   readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;
 
-  /** The highest retention that an app could have, for a group that it has not opened, so that nothing is pruned. */
-  get #fullRetention(): Retention {
-    const bytes = Math.max(maxChatBytes(this.#port.limits), DEFAULT_RETENTION.bytes);
-    return { messages: Number.MAX_SAFE_INTEGER, bytes, isAssumed: true };
-  }
-
   /** Whether this device has a group of that name. */
   async has(name: string): Promise<boolean> {
     return (await this.#open.has(name)) || this.#registry.groups.has(name);
@@ -197,7 +184,7 @@ export class RunningGroups {
   /**
    * Opens a group for the app, or creates it. Another caller may close it meanwhile, so the returned handle may be
    * closing already. {@link isEnding} detects that.
-   * @param given `undefined` if the page or the command opens the group, which leaves the retention to the app
+   * @param given `undefined` leaves the retention as it is
    */
   async open(name: string, given: Retention | undefined): Promise<AnyHandle> {
     if (this.#isClosed) throw new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' });
@@ -207,21 +194,20 @@ export class RunningGroups {
     const { isHidden, isOnlyCopy } = this.#registry.groups.get(name) ?? {};
     if (isHidden === true)
       await this.#registry.change(name, { isHidden: isOnlyCopy === true ? undefined : false, isOnlyCopy: undefined });
-    if (given === undefined || (!this.#unclaimed.delete(handle) && given === DEFAULT_RETENTION)) return handle;
-    await handle.command((core) => core.setRetention(this.#retentionFor(name, given)));
+    if (given === undefined) return handle;
+    await handle.command((core) => core.setRetention(given));
     await this.#saveRetention(handle, given);
     return handle;
   }
 
   /** The retention that the app has just chosen, or else the one that it chose last. */
   #retentionFor(name: string, given: Retention | undefined): Retention {
-    if (given !== undefined && given !== DEFAULT_RETENTION) return given;
-    return this.#registry.groups.get(name)?.retention ?? given ?? this.#fullRetention;
+    return given ?? this.#registry.groups.get(name)?.retention ?? KEEP_ALL;
   }
 
   async #saveRetention(handle: AnyHandle, retention: Retention): Promise<void> {
     const { messages, bytes } = this.#registry.groups.get(handle.name)?.retention ?? {};
-    if (retention === DEFAULT_RETENTION || (messages === retention.messages && bytes === retention.bytes)) return;
+    if (messages === retention.messages && bytes === retention.bytes) return;
     // A group has to open on a full disk, too.
     await this.#registry
       .change(handle.name, { retention })
@@ -288,7 +274,7 @@ export class RunningGroups {
     const handle = early ?? this.#handle(name, code);
     const before = old && withPreviousVersions(old);
     handle.hold();
-    const retention = keep === undefined || keep === DEFAULT_RETENTION ? old?.retention : keep;
+    const retention = keep ?? old?.retention;
     const saved = this.#registry.save(name, { ...group, ...(before && { before }), ...(retention && { retention }) });
     const follow = async (): Promise<AnyHandle> => {
       try {
@@ -297,7 +283,6 @@ export class RunningGroups {
           handle,
           (keep ? undefined : early?.shell.core.messageStore.retention) ?? this.#retentionFor(name, keep),
         );
-        if (keep !== undefined) this.#unclaimed.delete(handle);
         return handle;
       } catch (error) {
         handle.release();
@@ -350,7 +335,6 @@ export class RunningGroups {
       });
     const handle = this.#handle(name, code);
     handle.files.limits = this.#registry.groups.get(name)?.files ?? {};
-    if (keep === undefined) this.#unclaimed.add(handle);
     if (how === 'replicates') handle.presence.isHidden = true;
     return this.#follow(handle, this.#retentionFor(name, keep));
   }

@@ -14,21 +14,12 @@ import type { MembershipLog } from '../membership/membership-log.ts';
 import { isUpgradeNotice } from './upgrade-notice.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
+import { ChatQuota, KEEP_ALL, type ChatLimits, type Retention } from './retention.ts';
 import { Tombstones, TOMBSTONES, type TombstonesPort } from './tombstones.ts';
 import type { VoidQuota } from '../roles/void-quota.ts';
 import { HAS_UNREADABLE } from '../core/group-storage.ts';
 import { isLinkTo } from '../keys/keyring.ts';
 import { withDense } from './wire-format-codecs.ts';
-
-/** The limits on the messages that this device stores for a group. */
-export interface Retention {
-  readonly messages: number;
-  readonly bytes: number;
-  /** True if this device has run out of disk quota, and has therefore stopped storing messages from other devices. */
-  readonly isFull?: boolean;
-  /** The app's retention is unknown, and this is the highest under the node's limits. */
-  readonly isAssumed?: true;
-}
 
 /** The share of its stored message bytes that a device retains when it runs out of disk quota (our choice). */
 const STILL_FITS = 0.8;
@@ -41,11 +32,9 @@ const MIN_RETAINED_BYTES: number = 64 * 1_024;
 const MAX_NOTICES = 8;
 
 /** The group's saved values, and the domain-separation prefixes (`contexts`) under which its messages are signed. */
-interface Stored {
+interface Stored extends ChatLimits {
   readonly saved: ReadonlyMap<string, unknown>;
   readonly contexts: readonly Uint8Array[];
-  /** The most bytes that the group may have on disk. */
-  readonly maxLogBytes: number;
   /** Called when the set of tombstones has changed. */
   tombstonesChanged(): void;
   /** Has the content of this entry purged from the database's files, and redacted at keepers. */
@@ -63,6 +52,7 @@ export class MessageStore {
   readonly #outcome: () => EventOutcome;
   readonly #isUnsent: Stored['isUnsent'];
   #retention: Retention;
+  readonly quota: ChatQuota;
   readonly blocks: Blocks;
   readonly tombstones: Tombstones;
   readonly apps: AppEntryManager;
@@ -86,10 +76,11 @@ export class MessageStore {
     protocol: GroupProtocol,
     retention: Retention,
     outcome: () => EventOutcome,
-    { saved, contexts, maxLogBytes, tombstonesChanged, erased, isUnsent }: Stored,
+    { saved, contexts, maxSavedBytes, maxLogBytes, tombstonesChanged, erased, isUnsent }: Stored,
   ) {
     [this.#our, this.#log, this.#members] = [our, log, members];
     this.#retention = retention;
+    this.quota = new ChatQuota({ maxSavedBytes, maxLogBytes });
     this.#outcome = outcome;
     this.#isUnsent = isUnsent;
     this.blocks = new Blocks({
@@ -156,12 +147,20 @@ export class MessageStore {
     );
   }
 
-  /** Call it once the log is restored. One beyond an assumed retention shows that the app runs with higher limits. */
-  reviewRetention(maxLogBytes: number): void {
-    const { isAssumed, ...given } = this.#retention;
-    const { bytes } = this.#log;
-    if (isAssumed !== true) return;
-    this.#retention = bytes > given.bytes ? { ...given, bytes: Math.max(bytes, Math.floor(maxLogBytes / 2)) } : given;
+  /** Whether the chat has used its quota, so that this device may add only take-backs to it. */
+  get isAtQuota(): boolean {
+    return this.#boundBytes >= this.quota.maxBytes;
+  }
+
+  /** The bytes that count against the quota: none if the retention evicts by bytes. */
+  get #boundBytes(): number {
+    return this.#retention.bytes === KEEP_ALL.bytes ? this.#log.bytes : 0;
+  }
+
+  get #limits(): Retention {
+    return this.#retention.bytes === KEEP_ALL.bytes
+      ? { ...this.#retention, bytes: this.quota.ceiling }
+      : this.#retention;
   }
 
   get retention(): Retention {
@@ -248,7 +247,14 @@ export class MessageStore {
     this.#eraser?.saveIndex();
     this.blocks.flush();
     this.apps.flush();
+    if (this.#fresh.length > 0) this.reviewQuota();
     this.#notifyFresh();
+  }
+
+  /** Warns the app if the chat has reached its quota, or nearly. Call it at each tick, too, for the start's warning. */
+  reviewQuota(): void {
+    const warning = this.quota.review(this.#boundBytes);
+    if (warning !== undefined) this.#outcome().updates.push({ type: 'event', event: warning });
   }
 
   #notifyFresh(): void {
@@ -275,13 +281,15 @@ export class MessageStore {
   }
 
   get isOverfull(): boolean {
-    return this.#log.count > this.#retention.messages || this.#log.bytes > this.#retention.bytes;
+    const { messages, bytes } = this.#limits;
+    return this.#log.count > messages || this.#log.bytes > bytes;
   }
 
   /** Evicts the messages beyond the retention limits, except unconfirmed ones. */
   prune(): void {
-    const voids = this.voids?.prune(this.#retention) ?? [];
-    const { messages, bytes } = this.voids?.beside(this.#retention) ?? this.#retention;
+    const limits = this.#limits;
+    const voids = this.voids?.prune(limits) ?? [];
+    const { messages, bytes } = this.voids?.beside(limits) ?? limits;
     if (voids.length === 0 && this.#log.count <= messages && this.#log.bytes <= bytes) return;
     this.#reportDisplaced(voids);
     const dropped = [...voids, ...this.#evict(messages, bytes)];

@@ -118,7 +118,7 @@ test('only the messages that show are read from the disk', () => {
   history.drop(entries.slice(0, 500));
   history.add([entry(ann, 1_001, 1_001)], true);
   expect([history.messages.length, read.size]).toEqual([11, 10]);
-  history.showOlder();
+  history.showOlder(Infinity);
   expect(history.messages).toHaveLength(501);
 });
 
@@ -144,6 +144,6 @@ test('a message that comes late is news at once, and stands in its position once
   expect(textsOf(history).slice(0, 3)).toEqual(['100', '105', '110']);
   // As after a failure of the disk.
   expect(history.restore([...entries, entry(bob, 1, 105)], true)).toEqual([]);
-  history.showOlder();
+  history.showOlder(Infinity);
   expect(textsOf(history)).toHaveLength(31);
 });

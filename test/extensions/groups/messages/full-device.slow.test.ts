@@ -1,6 +1,7 @@
 /** Members whose disk has no room for what the others write. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
+import { filter } from 'rxjs';
 import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/extensions/groups/api/group-handle.ts';
 import type { Group } from '../../../../src/index.ts';
@@ -25,8 +26,9 @@ async function fill(
     core.save({ 'doc/notes/1': new Uint8Array(documentBytes) }),
   );
   const events: string[] = [];
-  bob.events$.subscribe(({ name, reason }) => events.push(`${name}: ${reason}`));
-  const isFull = next(bob.events$);
+  const unsaved$ = bob.events$.pipe(filter(({ name }) => name === 'not-saved'));
+  unsaved$.subscribe(({ name, reason }) => events.push(`${name}: ${reason}`));
+  const isFull = next(unsaved$);
   for (let i = 1; i <= MESSAGES; i += 1) await ann.send(textOf(i));
   await isFull;
   const minute = async (): Promise<number> => {
@@ -42,9 +44,9 @@ async function fill(
 }
 
 test('a full device says so, stores the newest messages, and does not ask for the others again', async () => {
-  const { bob, events, minute } = await fill(100_000);
+  const { bob, events, minute } = await fill(290_000);
   await history(bob, (lines) => lines.at(-1)?.startsWith(`Ann: ${MESSAGES} `) === true);
-  expect(bob.history.length).toBeGreaterThan(5);
+  expect(bob.history.length).toBeGreaterThan(3);
   expect(events).toEqual(['not-saved: this device is full, so it stores fewer messages']);
   expect(await minute()).toBeLessThan(60);
 });

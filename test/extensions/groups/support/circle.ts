@@ -10,7 +10,7 @@ import {
 } from '../../../../src/extensions/groups/keys/group-credentials.ts';
 import { GroupCore } from '../../../../src/extensions/groups/core/group-core.ts';
 import type { EventOutcome } from '../../../../src/extensions/groups/core/event-outcome.ts';
-import type { Retention } from '../../../../src/extensions/groups/messages/message-store.ts';
+import type { Retention } from '../../../../src/extensions/groups/messages/retention.ts';
 import type { KeeperRequest } from '../../../../src/extensions/groups/keepers/client/keeper-ports.ts';
 import type { Entry } from '../../../../src/extensions/groups/messages/message-log.ts';
 import type { KnownPerson, GroupUpdate } from '../../../../src/extensions/groups/core/group-update-types.ts';

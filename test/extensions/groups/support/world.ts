@@ -227,7 +227,7 @@ export function coreOf(
   const place = {
     our: identity.id,
     saved,
-    limits: { maxPayloadBytes: MAX_PAYLOAD_BYTES, maxLogBytes: 64 * 2 ** 20 },
+    limits: { maxPayloadBytes: MAX_PAYLOAD_BYTES, maxSavedBytes: 64 * 2 ** 20, maxLogBytes: 64 * 2 ** 20 },
     sign: (message: Uint8Array) => identity.sign(message),
   };
   return new GroupCore(place, nowMs, credentials, { person: identity.id, name }, KEEP, newSecret);

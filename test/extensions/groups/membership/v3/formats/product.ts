@@ -10,7 +10,7 @@ import {
   type GroupCredentials,
 } from '../../../../../../src/extensions/groups/keys/group-credentials.ts';
 import { GroupCore } from '../../../../../../src/extensions/groups/core/group-core.ts';
-import { DEFAULT_RETENTION } from '../../../../../../src/extensions/groups/api/group-options.ts';
+import { KEEP_ALL } from '../../../../../../src/extensions/groups/messages/retention.ts';
 import type { KeeperSyncPort } from '../../../../../../src/extensions/groups/keepers/client/keeper-sync-port.ts';
 import { KeeperSync } from '../../../../../../src/extensions/groups/keepers/client/keeper-sync.ts';
 import { fileCipherFor } from '../../../../../../src/extensions/groups/attachments/keeper-files.ts';
@@ -84,7 +84,7 @@ function coreOf(input: Author, nowMs: number = 0): (run: (core: GroupCore) => un
   const saved = new Map<string, unknown>();
   const device = { our: identity.id, saved, limits: DEFAULT_NODE_LIMITS, sign: identity.sign.bind(identity) };
   const profile = { person: identity.id, name: 'Ann' };
-  const core = new GroupCore(device, nowMs, groupOf(input), profile, DEFAULT_RETENTION, () => new Uint8Array(32));
+  const core = new GroupCore(device, nowMs, groupOf(input), profile, KEEP_ALL, () => new Uint8Array(32));
   return (run) => core.during(nowMs, () => void run(core));
 }
 
