@@ -70,7 +70,7 @@ test('a member of an earlier group admits the restored device, and removes the l
   const next = await world.device('Ann', { backup });
   await world.settle();
   expect(next.node.groups).toEqual(['club', 'trip']);
-  await world.until(next.node.me.remove(ann.id, { now: true }));
+  await world.until(next.node.me.remove(ann.id));
   await world.settle();
   await world.until(club.send('after'));
   await world.settle();

@@ -173,7 +173,7 @@ test('adding a device that a member has removed adds no other, and adding a pres
   const [ann, laptop] = await world.group('Ann', 'Bob');
   const [phone, tablet] = [await laptop.link(), await laptop.link()];
   await phone.stop();
-  await world.until(laptop.node.me.remove(phone.id, { now: true }));
+  await world.until(laptop.node.me.remove(phone.id));
   await world.settle();
   await world.until(ann.node.pals.meet(phone.id));
   await ann.stop();

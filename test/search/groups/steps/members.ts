@@ -280,9 +280,7 @@ export const MEMBERS = {
       const events = open.handle.events$.subscribe(({ name, keepers }) => {
         if (name === 'unheard' && keepers !== undefined) isExcused = true;
       });
-      const outcome = await world.try(device, () =>
-        group.remove(person.me ? target.id : person.id, { force, revoke }),
-      );
+      const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { force, revoke }));
       events.unsubscribe();
       if (outcome.is === 'done') noteCut(world, devices, isExcused);
       expectRightToRemove(world, open, target, person.me ? [] : [ours, theirs], outcome);

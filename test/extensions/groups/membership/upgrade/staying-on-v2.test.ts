@@ -80,7 +80,7 @@ test('a node that stays on v2 gains nothing by that once v3 has restricted or re
   expect(mal.texts).not.toContain('secret');
 });
 
-test('a removal under v2 holds, and members are told that it revokes what its target did under v3', async () => {
+test('a removal under v2 holds, keeps what its target wrote under v3, and is known to revoke its admissions', async () => {
   const world = new Timed(2);
   const [ann] = await world.group('Ann');
   const bob = await stayingOnV2(world, 'Bob', ann);
@@ -92,7 +92,7 @@ test('a removal under v2 holds, and members are told that it revokes what its ta
   await cat.say('v3');
   await done(world, bob.trip.remove(cat.id, { force: true }));
   await ann.say('secret');
-  expect([rolesAt(ann), ann.texts]).toEqual(['Ann: owner, Bob: member', ['v2', 'secret']]);
-  expect(ann.events.flatMap(({ name, person }) => (name === 'revoked' ? [person] : []))).toEqual([cat.id, dan.id]);
+  expect([rolesAt(ann), ann.texts]).toEqual(['Ann: owner, Bob: member', ['v2', 'v3', 'secret']]);
+  expect(ann.events.flatMap(({ name, person }) => (name === 'revoked' ? [person] : []))).toEqual([dan.id]);
   for (const one of [cat, dan]) expect(one.texts).not.toContain('secret');
 });
