@@ -78,9 +78,7 @@ describe.each(['links', 'outboxes'] as const)('by %s', (way) => {
       phone.options = { ...phone.options, backup: await town.until(bob.node.me.backup()) };
       await town.write(ann, 'for the old phone');
       for (const one of [ann, bob]) await town.leave(one);
-      await town.visit(phone, () =>
-        phone.node.me.confirmRestore().then(() => phone.node.me.remove(bob.id)),
-      );
+      await town.visit(phone, () => phone.node.me.confirmRestore().then(() => phone.node.me.remove(bob.id)));
       await town.open(ann, async () => {
         ann.chat.say('at the start');
         if (app === 'is closed') await ann.app.close();
