@@ -64,7 +64,7 @@ test("members who are never online together get each other's calls, and the keep
   const { node, group } = await ann();
   await next(group.keepers$, (keepers) => keepers.some(({ hasAll }) => hasAll));
   expect(group.keepers).toEqual([{ id: relay.id, name: '127.0.0.1', hasAll: true }]);
-  expect(node.pals.people().map(({ name }) => name)).toEqual(['Bob']);
+  expect(node.pals.people()).toEqual([]);
   expect(relay.pals.people()).toEqual([]);
 });
 

@@ -3,6 +3,7 @@
  * which of the user's devices can run each group.
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
+import type { PeerContact } from '../groups/invites/group-registry-agent.ts';
 import { isWelcome } from '../groups/invites/invite-redemption-client.ts';
 import { authorOf, hasValidSignature } from '../groups/keys/keyring.ts';
 import { MAX_WELCOMES, type ProvenWelcome } from './friend-device-admission.ts';
@@ -17,6 +18,8 @@ export interface GroupEntry extends GroupCredentials {
   readonly person: PeerId;
   /** The id of the private group that the user chose to merge into this one. */
   readonly replaces?: string | undefined;
+  /** The member who invited the user. Each device keeps a link to it, and tells it of a lost one. */
+  readonly guestOf?: PeerContact;
 }
 
 /** The groups in the device map by id, also those of versions that this node does not speak. */

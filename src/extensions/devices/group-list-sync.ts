@@ -259,8 +259,12 @@ export class GroupListSync {
         news.map(async ([id, [name]]) => this.#reconcileMembers(await this.#open(id, name), id)),
       );
     const noted = news.map(([id, [name, group]]) => {
-      const { person = our, replaces } = group;
-      return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies GroupEntry] as const;
+      const { person = our, replaces, guestOf, invitedBy = guestOf } = group;
+      const inviter = invitedBy && { guestOf: invitedBy };
+      return [
+        groupKey(id, group),
+        { name, ...credentialsOf(group), person, replaces, ...inviter } satisfies GroupEntry,
+      ] as const;
     });
     // An entry holds the group secret, which must not outlive the user's last device in that group.
     const over = [...entries.keys()].filter((id) => !here.has(id) && this.#haveAllLeft(id));

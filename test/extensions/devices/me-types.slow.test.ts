@@ -24,6 +24,7 @@ async function phoneOf(friends: Friends, laptop: HearsayNode, name = 'phone'): P
 test('one link gives a new device all groups, their history and all friends', async () => {
   const friends = new Friends();
   const [[laptop, trip], [bobNode, bob]] = await friends.group('Ann', 'Bob');
+  await laptop.pals.meet(bobNode.id);
   await trip.send('I have the tickets');
   await (await laptop.group<string>('notes')).send('Buy stamps');
   const phone = await phoneOf(friends, laptop);
@@ -52,6 +53,7 @@ test('groups and friends that come or go later follow by themselves, in both dir
   expect(await history(recipes, count(2))).toEqual(['Ann: Bread', 'Ann: Soup']);
   const [bob, cat] = [await friends.node('Bob'), await friends.node('Cat')];
   await laptop.accept(await (await bob.group('book club')).invite());
+  await laptop.pals.meet(bob.id);
   await phone.pals.redeem(await cat.pals.invite());
   await until(() => phone.groups.includes('book club') && phone.pals.targets().includes(bob.id));
   await until(() => laptop.pals.targets().includes(cat.id));
@@ -283,5 +285,6 @@ test('a device that is in one group only is no friend of its own user', async ()
   const tablet = await friends.node('tablet', { name: 'Ann' });
   await tablet.accept(await trip.invite({ device: true }));
   await people(trip, hasDevices(2));
+  await laptop.pals.meet(tablet.id);
   expect([laptop.pals.targets(), laptop.pals.people()]).toEqual([[tablet.id], []]);
 });

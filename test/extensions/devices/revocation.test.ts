@@ -44,9 +44,24 @@ test('a group that this device has left is reported, and the inviter removes the
   expect([bob.people, phone.texts]).toEqual([['Bob: 1'], []]);
 });
 
+test('the inviter of a group that this device has left hears of the loss after both have restarted', async () => {
+  const world = new Timed();
+  const [bob, laptop] = await world.group('Bob', 'Ann');
+  const phone = await laptop.link();
+  await world.until(laptop.trip.leave());
+  await world.settle();
+  for (const device of [bob, phone]) await device.stop();
+  await world.until(laptop.node.me.remove(phone.id));
+  await laptop.stop();
+  for (const device of [laptop, bob]) await device.start();
+  await world.settle();
+  expect([bob.people, bob.node.pals.targets(), laptop.node.peers]).toEqual([['Bob: 1'], [], []]);
+});
+
 test('a friend without the right to remove the lost device raises an event', async () => {
   const world = new Timed();
   const [laptop, bob] = await world.group('Ann', 'Bob');
+  await laptop.meet(bob);
   const phone = await laptop.link();
   await world.until(laptop.trip.leave());
   await world.settle();
@@ -225,6 +240,7 @@ test('a restored device that got in before the revocation was heard loses its gr
 test('friends do not accept a device from a backup that the only device has revoked', async () => {
   const world = new Timed();
   const [ann, bob] = await world.group('Ann', 'Bob');
+  await ann.meet(bob);
   const backup = await ann.node.me.backup();
   await world.until(ann.node.me.revoke(ann.node.me.backups[0]!.id));
   await world.settle();

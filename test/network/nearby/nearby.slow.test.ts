@@ -85,7 +85,7 @@ test('members of a group find each other in another network, also when the frien
   const [atBob, atCat] = [await bob.group('trip'), await cat.group('trip')];
   await atBob.send('Is anybody here?');
   expect(await firstValueFrom(atCat.messages$)).toMatchObject({ data: 'Is anybody here?' });
-  expect(cat.pals.targets()).toEqual([ann.id]);
+  expect(cat.pals.targets()).toEqual([]);
 });
 
 test('the port that a node announces answers only those who know its id', async () => {

@@ -6,7 +6,7 @@ import type { GroupHandle } from '../../../../src/extensions/groups/api/group-ha
 import { createIdentity, createNode } from '../../../../src/index.ts';
 import { newDir } from '../../../tools/cli/processes.ts';
 import { Friends, history, linesOf, people } from '../../groups/support/friends.ts';
-import { newRemains } from '../../../support/nodes.ts';
+import { befriend, newRemains } from '../../../support/nodes.ts';
 import '../../../support/cheap-scrypt.ts';
 import { until } from '../../../support/until.ts';
 
@@ -82,6 +82,7 @@ test('one file makes two devices, and both are Ann', async () => {
 /** Ann's laptop and phone, and Bob, who is her friend. She has a backup that the laptop made. */
 async function withPhone(friends: Friends) {
   const [[laptop, trip], [bobNode, bob]] = await friends.group('Ann', 'Bob');
+  await befriend(laptop, bobNode);
   const phone = await friends.node('phone', { name: 'Ann', link: await laptop.me.link({ confirm: () => true }) });
   await people(bob, (all) => all.some(({ devices }) => devices.length === 2));
   await trip.send('before');

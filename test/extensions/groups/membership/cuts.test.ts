@@ -61,6 +61,7 @@ test("leaving everywhere keeps the other device's item that only a slow relay ha
 
 test("a friend's node drops a lost device as a pal at once, and reads the relay before it removes it", async () => {
   const { world, ann, bob, phone, strand, slowly } = await atRelay();
+  await ann.meet(bob);
   await world.until(bob.trip.leave());
   await world.settle();
   await strand();
