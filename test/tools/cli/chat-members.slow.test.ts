@@ -5,6 +5,7 @@ import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
 import type { Group, HearsayNode } from '../../../src/index.ts';
 import { enter } from '../../../src/extensions/control/cli-chat-backend.ts';
 import { Friends, people } from '../../extensions/groups/support/friends.ts';
+import { next } from '../../support/nodes.ts';
 
 async function typing(node: HearsayNode, group: Group<string>): Promise<(line: string) => Promise<string | undefined>> {
   const commands = new MemberCommands(await enter(node, 'trip'));
@@ -40,8 +41,26 @@ test('leaving takes the same command twice in a row', async () => {
   expect(ann.groups).toEqual([]);
 });
 
+test.each([
+  [{}, true],
+  [{ anyMember: true }, true],
+  [{ befriend: false }, false],
+  [{ befriend: false, anyMember: true }, false],
+])('with the invite %j of a chat, two chats become friends: %s', async (options, areFriends) => {
+  const friends = new Friends();
+  const [ann, bob] = [await friends.node('Ann'), await friends.node('Bob')];
+  const link = await (await enter(ann, 'trip')).invite(options);
+  await enter(bob, link);
+  if (areFriends) await next(bob.pals.people$, ([one]) => one?.isMutual === true);
+  expect([ann.pals.targets(), bob.pals.targets()]).toEqual(areFriends ? [[bob.id], [ann.id]] : [[], []]);
+  await bob.pals.part(ann.id);
+  await enter(bob, link);
+  expect(bob.pals.targets()).toEqual([]);
+});
+
 test('/unfriend asks for itself, and ends the friendship with the membership', async () => {
-  const [[ann, trip]] = await new Friends().group('Ann', 'Bob');
+  const [[ann, trip], [bob]] = await new Friends().group('Ann', 'Bob');
+  await ann.pals.meet(bob.id);
   const type = await typing(ann, trip);
   await type('remove Bob');
   expect(await type('unfriend Bob')).toMatch(/Your friendship ends, too\.$/);

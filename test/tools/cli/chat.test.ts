@@ -96,7 +96,8 @@ test('/invite with guests lets several people in, and makes none of them a frien
   }
   const { output } = await run(['pals', 'list', '--json', '--dir', dir]);
   expect(output.map((line) => JSON.parse(line) as unknown)).toMatchObject([{ id: fay.id }]);
-  expect([dan, eve, fay].map(({ pals }) => pals.targets().length)).toEqual([0, 0, 1]);
+  // Only the command takes up the friendship that its link offers.
+  expect([dan, eve, fay].flatMap(({ pals }) => pals.targets())).toEqual([]);
   await end(cat);
 });
 

@@ -22,6 +22,15 @@ test('a link to a group leads into it, although somebody wrote alone in one of t
   expect((await bob.group('trip-2')).people.map(({ name }) => name).sort()).toEqual(['Ann', 'Bob']);
 });
 
+test("the page takes a friend's invite, too", async () => {
+  const friends = new Friends();
+  const [ann, bob] = [await friends.node('Ann'), await friends.node('Bob')];
+  const source = await sourceOf(bob);
+  await source.perform({ do: 'accept', link: await ann.pals.invite() });
+  source.close();
+  expect([bob.pals.mutuals(), bob.groups]).toEqual([[ann.id], []]);
+});
+
 test('a link for any member says that it names others, and the page of a friend uses it without the inviter', async () => {
   const friends = new Friends();
   const [[ann], [, atBob]] = await friends.group('Ann', 'Bob');
