@@ -28,6 +28,8 @@ class Machine {
   uncaught: (error: unknown) => void = () => undefined;
 
   /** Sees each encryption. The key is a hash of it. */
+  /** The signature checks of all nodes. */
+  signatureChecks = 0;
   onSeal: (key: number, plaintext: Uint8Array) => void = () => undefined;
 
   reset(seed: number, uncaught: (error: unknown) => void): void {

@@ -37,6 +37,7 @@ export function makePrimitives(): Primitives {
       machine.onSeal(fold(key, 1), plaintext);
       return inner.seal(key, nonce, plaintext, associated);
     },
+    ed25519Verify: (...given) => ((machine.signatureChecks += 1), inner.ed25519Verify(...given)),
     randomBytes: (length) => machine.fill(Buffer.alloc(length)),
     scrypt: (password, salt) => Promise.resolve(digest(password, salt)),
   };

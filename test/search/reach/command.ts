@@ -18,7 +18,8 @@ const USAGE = `Usage: npm run search -- --reach [options]
   --earlier           runs the previous release on each host
   --mutant <name>     brings a fault back, and stops at the first seed that fails only with it
   --rooms <pages>,<rooms>[,<ms between arrivals>[,<ms afterwards>]]
-                      measures an app of rooms at one relay, with the first seed`;
+                      measures an app of rooms at one relay, with the first seed
+  --presence          with --rooms: each page lists the members of its room`;
 
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
@@ -32,17 +33,19 @@ const OPTIONS = {
   shrink: flag,
   log: flag,
   earlier: flag,
+  presence: flag,
 };
 type Values = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'];
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-async function measure(given: string, { seeds = '1', earlier = false }: Values, pool: ReachPool): Promise<void> {
+async function measure(given: string, values: Values, pool: ReachPool): Promise<void> {
+  const { seeds = '1', earlier = false, presence = false } = values;
   const [pages = 0, rooms = 0, gapMs = 1_000, afterMs = 120_000] = given.split(',').map(Number);
   if (!/^\d+(,\d+){1,3}$/.test(given) || rooms < 1 || pages <= rooms)
     throw new RangeError('--rooms takes whole numbers, with more pages than rooms.');
   const [seed = 1] = seedsIn(seeds);
-  const result = await pool.run({ seed, pages, rooms, gapMs, afterMs, isEarlier: earlier });
+  const result = await pool.run({ seed, pages, rooms, gapMs, afterMs, isEarlier: earlier, hasPresence: presence });
   if (result.figures !== undefined) print(describeRooms(result.figures));
 }
 

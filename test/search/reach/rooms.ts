@@ -16,6 +16,8 @@ export interface Rooms {
   readonly afterMs: number;
   /** All run the previous release. */
   readonly isEarlier?: boolean;
+  /** Each page lists the members of its room. */
+  readonly hasPresence?: boolean;
 }
 
 const LATENCY_MS = 20;
@@ -30,7 +32,8 @@ const RELAY: HostPlan = {
   topics: {},
 };
 
-export async function measureRooms({ seed, pages, rooms, gapMs, afterMs, isEarlier }: Rooms): Promise<RoomsFigures> {
+export async function measureRooms(given: Rooms): Promise<RoomsFigures> {
+  const { seed, pages, rooms, gapMs, afterMs, isEarlier, hasPresence = false } = given;
   const errors: unknown[] = [];
   machine.reset(seed, (error) => errors.push(error));
   const { time } = machine;
@@ -45,11 +48,21 @@ export async function measureRooms({ seed, pages, rooms, gapMs, afterMs, isEarli
   relay.onEvent = count;
   await relay.start();
 
-  const places = Array.from({ length: pages }, (_, at) => ({ room: `room${at % rooms}`, rank: random.below(1e9) }));
+  const places = Array.from({ length: pages }, (_, at) => ({
+    room: `${hasPresence ? 'app' : 'room'}${at % rooms}`,
+    rank: random.below(1e9),
+  }));
   const firsts = new Map<string, Computer>();
   const later: { readonly room: string; readonly page: Computer; waitMs: number }[] = [];
   for (const [at, { room }] of places.sort((a, b) => a.rank - b.rank).entries()) {
-    const plan: HostPlan = { name: `P${at}`, kind: 'page', site: at, bootstrap: ['relay'], topics: { [room]: 'both' } };
+    const plan: HostPlan = {
+      name: `P${at}`,
+      kind: 'page',
+      site: at,
+      bootstrap: ['relay'],
+      topics: { [room]: 'both' },
+      hasPresence,
+    };
     const visit = { room, page: new Computer(plan, internet, isEarlier), waitMs: Infinity };
     if (firsts.has(room)) later.push(visit);
     else firsts.set(room, visit.page);
@@ -60,9 +73,13 @@ export async function measureRooms({ seed, pages, rooms, gapMs, afterMs, isEarli
     };
     await visit.page.start();
     await visit.page.open(false);
+    for (const { app } of visit.page.rooms.values()) app.present(plan.name).catch(machine.uncaught);
     await time.pass(gapMs);
   }
-  await time.pass(afterMs);
+  await time.pass(afterMs / 2);
+  const checksBefore = machine.signatureChecks;
+  await time.pass(afterMs / 2);
+  const idleChecks = (machine.signatureChecks - checksBefore) / pages / (afterMs / 2_000);
 
   const relayBytesPerPage = Math.round(relay.sentBytes / pages);
   const dials = spreadOf(internet.hosts.slice(1).map(({ circuits }) => circuits));
@@ -71,5 +88,5 @@ export async function measureRooms({ seed, pages, rooms, gapMs, afterMs, isEarli
   const leftOut = later.filter(({ room, page }) => !page.heard.has(room)).length;
   for (const computer of internet.hosts as Computer[]) computer.kill();
   if (errors.length > 0) throw errors[0];
-  return { waitMs: spreadOf(later.map(({ waitMs }) => waitMs)), dials, relayBytesPerPage, leftOut, events };
+  return { waitMs: spreadOf(later.map(({ waitMs }) => waitMs)), dials, relayBytesPerPage, idleChecks, leftOut, events };
 }
