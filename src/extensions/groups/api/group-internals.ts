@@ -41,7 +41,7 @@ export interface DocumentGroup
   /** The replicas of `group.share`, by name. */
   readonly replicas: AppReplicaRegistry;
   readonly shell: Pick<GroupShell, 'core' | 'saved' | 'savedKeys' | 'savedValue'>;
-  readonly files: Pick<AttachmentLifecycle, 'isOwn' | 'isForeign' | 'ownFilesChanged'>;
+  readonly files: Pick<AttachmentLifecycle, 'isOwn' | 'isForeign' | 'adopt' | 'ownFilesChanged'>;
   readonly isEnding: boolean;
   /** The ephemeral messages that members send with `core.sendEphemeral`. Completes when the group closes. */
   readonly ephemeral$: Observable<EphemeralMessage>;

@@ -366,6 +366,22 @@ export class AttachmentLifecycle extends LazyGroupFiles {
     }
   }
 
+  /**
+   * Copies a complete file from another open group that has shared it. The key proves that the user had it.
+   * @returns whether it did
+   */
+  async adopt({ file, key }: Attachment): Promise<boolean> {
+    for (const source of [...this.#all].filter((other) => other !== this)) {
+      const uses = [...source.#index.usesOf(file), ...source.#group.shell.core.unconfirmedData.sharedFiles.all];
+      const isShared = uses.some(({ attachment }) => attachment.file === file && attachment.key === key);
+      const blob = isShared && (await this.lacks(file)) ? await source.lend(file, false) : undefined;
+      if (blob === undefined) continue;
+      await this.take(blob, () => true);
+      return true;
+    }
+    return false;
+  }
+
   /** Tells all members. Each device has a quota, and so an entry, of its own. */
   #noteQuota(use: 'nearly' | 'full' | null): void {
     const noted = this.#group.shell.core.map.replica.entriesOf(FILES_FULL).find(({ by }) => by === this.#our);

@@ -38,6 +38,8 @@ const HASH_DIGITS = 64;
 const FILE = /^[0-9a-f]{64}-[1-9]\d{0,9}$/;
 /** The content address of an empty file, which every device can make for itself. */
 const EMPTY_FILE = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855-0';
+/** The start of an attachment in JSON text, however often that is quoted. */
+const FILE_IN_JSON = /"file\\*":\s*\\*"[0-9a-f]{64}-/;
 /** The form of an attachment's key: 32 bytes in base64url. */
 const KEY = /^[\w-]{43}$/;
 /** Media types that run no scripts in the page's origin. SVG is absent, since it does in a tab of its own. */
@@ -98,20 +100,33 @@ export function attachmentsIn(data: unknown): readonly Attachment[] {
   return allAttachmentsIn(data).filter(({ size }) => size > 0);
 }
 
-/** All attachments at any depth of a message's data, in the sender's order. */
+/** All attachments at any depth of a message's data, also inside JSON text, in the sender's order. */
 export function allAttachmentsIn(data: unknown): readonly Attachment[] {
   const found: Attachment[] = [];
   const rest: unknown[] = [data];
   while (rest.length > 0) {
     const next = rest.pop();
+    if (typeof next === 'string' && FILE_IN_JSON.test(next)) rest.push(parsed(next));
     if (typeof next !== 'object' || next === null || isBytes(next)) continue;
     const isList = Array.isArray(next);
     const attachment = isList ? undefined : attachmentOf(next);
     const members: readonly unknown[] = isList ? next : attachment === undefined ? Object.values(next) : [];
     if (attachment !== undefined) found.push(attachment);
-    for (let at = members.length - 1; at >= 0; at -= 1) if (typeof members[at] === 'object') rest.push(members[at]);
+    for (let at = members.length - 1; at >= 0; at -= 1) if (mayHoldOne(members[at])) rest.push(members[at]);
   }
   return found;
+}
+
+function mayHoldOne(value: unknown): boolean {
+  return typeof value === 'object' || (typeof value === 'string' && value.length > HASH_DIGITS);
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
 }
 
 /** Whether a message has attachments, and has just arrived instead of being part of the earlier history. */

@@ -41,6 +41,12 @@ test('all files are found anywhere in a message, in the order of the sender', ()
   expect(attachmentsIn(message)).toEqual(photos);
 });
 
+test('an attachment is found inside JSON text, however often that is quoted', () => {
+  const text = JSON.stringify({ photo }, null, 2);
+  for (const data of [text, { note: text }, [JSON.stringify({ text })]]) expect(attachmentsIn(data)).toEqual([photo]);
+  expect(attachmentsIn(text.slice(0, -1))).toEqual([]);
+});
+
 test('a name of 1 MiB is cut before it is cleaned', () => {
   expect(safeName(`a${' '.repeat(2 ** 20)}b.jpg`)).toBe('b.jpg');
 });

@@ -170,6 +170,20 @@ describe('files, in real folders', () => {
     expect(await events).toContainEqual({ name: 'undelivered', reason: expect.stringContaining(gif.file) });
   });
 
+  test("a document takes along a file of an open group's message, and none with another key", async () => {
+    const { ann, bob, annNode } = await pair();
+    const family = await annNode.group('family');
+    const [photo, secret] = await Promise.all([1, 2].map((byte) => family.attach(new Uint8Array(9).fill(byte))));
+    await family.send([photo, secret]);
+    const event = firstValueFrom(ann.events$);
+    openDoc(ann)
+      .getArray('photos')
+      .push([photo, { ...secret, key: photo!.key }]);
+    expect(await event).toMatchObject({ name: 'not-saved' });
+    expect((await bob.file(photo!).blob()).size).toBe(9);
+    expect(await (implementationOf(ann) as GroupHandle).files.lacks(secret!.file)).toBe(true);
+  });
+
   test("a document that names a closed group's file raises an event", async () => {
     const first = await start();
     const photo = await (await first.group('family')).attach(new Uint8Array(9), { name: 'us.png' });
