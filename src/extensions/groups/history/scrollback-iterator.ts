@@ -11,7 +11,7 @@ export class ScrollbackIterator {
   readonly lines: Map<PeerId, Entry[]> = new Map<PeerId, Entry[]>();
 
   get size(): number {
-    return this.lines.values().reduce((sum, { length }) => sum + length, 0);
+    return [...this.lines.values()].reduce((sum, { length }) => sum + length, 0);
   }
 
   clear(): void {
