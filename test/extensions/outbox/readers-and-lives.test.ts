@@ -141,6 +141,20 @@ test("both of her devices get a guest's first line", async () => {
   expect([town.heard(laptop), town.heard(phone)]).toEqual([['Hi'], ['Hi']]);
 });
 
+test("both of her devices get a guest's first line over links, too", async () => {
+  const { town, setup } = await Talkers.open('links');
+  const laptop = await town.lender('laptop', setup);
+  const phone = await town.secondDevice(laptop, 'phone');
+  await town.stop(phone);
+  const cat = await town.lender('Cat', setup);
+  const redeeming = cat.node.pals.redeem(await town.until(laptop.node.pals.invite()));
+  await town.until(Promise.all([redeeming, say(cat, 'Hi')]));
+  await town.settle();
+  await town.stop(cat, laptop);
+  for (const other of [laptop, cat]) await town.pair(other, phone);
+  expect([town.heard(laptop), town.heard(phone)]).toEqual([['Hi'], ['Hi']]);
+});
+
 describe('`onWatch`', () => {
   async function pair(onWatch: NonNullable<Agent['onWatch']>) {
     const { town, setup } = await Talkers.open('outboxes');
