@@ -666,7 +666,12 @@ const ROWS = {
     class: 'choice',
     isTold: true,
     manual: 'The rumor waits on disk, and the app gets the hint `no-proxy`.',
-    applies: ({ message: { by, holders } }) => holders.size === 1 && by.reported(['no-proxy'], by.startedAt) > 0,
+    // A backup has the rumor that waits.
+    applies: ({ message: { by, holders } }) =>
+      holders.size > 0 &&
+      [...holders.keys()].every(
+        (one) => [by, by.successor].includes(one) && one.reported(['no-proxy'], one.startedAt) > 0,
+      ),
   },
   'stranger-forgotten': {
     class: 'limit',
