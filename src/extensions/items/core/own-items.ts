@@ -26,8 +26,6 @@ export interface Draft {
   readonly hops: number | undefined;
   /** Set if the mark has an `audience`. */
   readonly audience?: ItemAudience | undefined;
-  /** The function has returned `to: undefined`, as a failed lookup does. */
-  readonly hasUndefinedTo?: boolean;
   /** The audience that the mark gives to a stored version, if it gives one. */
   readonly audienceIn?: (rumor: Uint8Array) => ItemAudience | undefined;
 }
