@@ -40,6 +40,7 @@ export interface NodeOnDisk {
   /** If the node runs: its own addresses, and those at which it would dial a peer. */
   readonly peers?: {
     readonly addresses: readonly string[];
+    readonly records: { flush(): void };
     addressesOf(peer: PeerId, hints: readonly string[]): readonly string[];
   };
   /** The current time, in ms since 1970. */
@@ -200,6 +201,8 @@ export async function readAddressBook(
     isPal: () => true,
     allows: () => true,
   };
+  // A restored device finds a group's members by the topic's entries, whose writes are delayed.
+  peers?.records.flush();
   const saved = await store.readMeta(BOOK_KEY);
   const book = saved === undefined ? new AddressBook(options) : AddressBook.fromBytes(saved, options, nowMs);
   const ofFriends = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);

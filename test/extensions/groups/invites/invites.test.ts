@@ -21,7 +21,6 @@ test('one link lets in as many people as it is for, each once, and tells the nex
   ];
   await Promise.all([bob, cat].map((node) => node.accept(link)));
   const atBob = await bob.accept(link);
-  await bob.pals.redeem(link);
   expect(ann.placesLeft(link)).toBe(1);
   await dan.accept(link);
   await expect(eve.accept(link)).rejects.toMatchObject(used);

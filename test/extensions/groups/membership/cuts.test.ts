@@ -102,6 +102,7 @@ test.each([true, false])('with force: %s, new data wait for a removal that waits
 
 test('apps and the status wait for the removal of a device', async () => {
   const { world, relay, ann, bob, phone } = await atRelay();
+  await ann.meet(bob);
   for (const device of [phone, relay, bob]) await device.stop();
   await bob.start({ keepers });
   const run = async ({ node }: Device) => {
