@@ -466,7 +466,7 @@ describe('under group protocol v3', () => {
     const link = await atBob.invite(ANY);
     await hasKeys(1, trip);
     await Promise.all([bob.close(), dan.close()]);
-    await (why === 'is a reader' ? trip.setRole(bob.id, 'reader') : trip.setInviters('admins'));
+    await (why === 'is a reader' ? trip.setRole(bob.id, 'reader', { force: true }) : trip.setInviters('admins'));
     const cat = await friends.node('Cat');
     await expect(cat.accept(link)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED', value: 'may-not-invite' });
     expect([cat.groups, names(trip)]).toEqual([[], ['Ann', 'Bob', 'Dan']]);
