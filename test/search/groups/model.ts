@@ -406,7 +406,6 @@ export class Model {
       memory.last = { name, isMember, listed };
       memory.memberSince = isMember ? Math.min(memory.memberSince, this.step) : Infinity;
       for (const one of listed) memory.listed.add(one);
-      const keepers = group.keepers.flatMap(({ id, hasAll }) => (hasAll ? this.world.find(id)! : []));
       for (const message of group.history) {
         const said = this.said.get(message.data.text);
         if (said === undefined || !memory.shown.has(said)) this.read(device, message.data.text, 'history');
@@ -414,7 +413,11 @@ export class Model {
         memory.shown.add(said);
         // Leaving deletes a device's files, so it cannot upload them after it returns.
         if (said.by !== device || (open.groupModel.leftAt.get(device) ?? -1) > said.step) continue;
-        for (const one of keepers) said.keptAt.set(one, said.keptAt.get(one) ?? this.step);
+        for (const { id, hasAll, notKept = [] } of group.keepers) {
+          const keeper = this.world.find(id)!;
+          if (hasAll && !notKept.some(({ file }) => file === said.photo?.attachment.file))
+            said.keptAt.set(keeper, said.keptAt.get(keeper) ?? this.step);
+        }
       }
     }
   }

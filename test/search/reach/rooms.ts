@@ -71,6 +71,7 @@ export async function measureRooms(given: Rooms): Promise<RoomsFigures> {
       count(event);
       if (event.type === 'neighbor-up') visit.waitMs = Math.min(visit.waitMs, time.nowMs - sinceMs);
     };
+    visit.page.listenerOf = () => ({ whispered() {}, asked: String, unreached() {} });
     await visit.page.start();
     await visit.page.open(false);
     for (const { app } of visit.page.rooms.values()) app.present(plan.name).catch(machine.uncaught);
