@@ -223,7 +223,7 @@ describe('the end of a link', () => {
     const thief = await (await family.storage()).open();
     await thief.say('mine');
     const { name } = thief.node;
-    await expect(thief.accept(link, { as: 'board' })).rejects.toEqual(code('INVITE_USED'));
+    await expect(thief.accept(link, { as: 'board', bring: true })).rejects.toEqual(code('INVITE_USED'));
     expect([thief.node.name, thief.node.groups, thief.texts]).toEqual([name, ['board'], ['mine']]);
     expect(await thief.groupsOnDisk()).toBe(1);
   });
