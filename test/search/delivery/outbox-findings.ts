@@ -63,11 +63,10 @@ export const OUTBOX_FINDINGS = {
   'refusal-is-final': found('closes', REFUSES, SAYS, alone('Ann', { do: 'approve' })),
   'exception-allows-closing': found(
     'closing',
-    { graph: 'triangle', onWatchOfAnn: 'throws', closeTimeoutMsOfAnn: 50, writeMsOfAnn: 500 },
-    { do: 'say', by: 'Cat', stays: true },
-    { do: 'closeAtLine', by: 'Ann', hasty: true },
-    { do: 'say', by: 'Cat' },
-    SAYS,
+    { graph: 'triangle', onWatchOfAnn: 'throws' },
+    { do: 'visit', by: 'Cat', stays: true },
+    { ...SAYS, hasty: true },
+    alone('Bob'),
   ),
   'closed-app-writes': found('audience', {}, { do: 'closeInUpload', by: 'Ann', whom: 'Bob' }, alone('Bob')),
   'reading-outruns-handler': found(
