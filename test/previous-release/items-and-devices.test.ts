@@ -97,7 +97,9 @@ test("a device from the previous release's backup is silent until that release's
 });
 
 test("a backup fetches a document that only the previous release's device has", async () => {
-  const { network, laptop, phone } = await household();
+  const { network, laptop, phone, bob } = await household();
+  // His keeper would have it, too.
+  await bob.stop();
   textOf(laptop, await laptop.group<Post>('notes')).insert(0, 'thesis');
   await network.settle();
   const backup = await network.until(phone.node.me.backup());

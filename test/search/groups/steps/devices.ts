@@ -189,6 +189,7 @@ export const DEVICES = {
       const { is } = await world.outcomeOf(device, () => device.start({ backup: made.backup }));
       if (is !== 'done') world.model.broke('starts-again', `${device.label} does not start from a backup`);
       expectEffect(world, device, 'a restore', () => device.node!.me.restored !== undefined);
+      if (device.node !== undefined) await world.try(device, () => device.node!.me.confirmRestore());
       return undefined;
     },
   }),
