@@ -38,8 +38,9 @@ export class NamedCopies {
     if (readers === undefined && !this.#mayName(from)) return;
     const key = from.id + keyOf(record.bytes, record.idAt);
     if (readers === undefined) this.#byCopy.delete(key);
-    // An answer takes nothing from a copy of the sender's log.
-    else if (readers.length > 0 || !this.#byCopy.has(key)) keepNewest(this.#byCopy.set(key, readers), MAX_NAMED_COPIES);
+    // An answer takes nothing from a copy of the sender's log, nor does a backlog that has ended since the Offer.
+    else if (readers.length > (this.#byCopy.get(key)?.length ?? -1))
+      keepNewest(this.#byCopy.set(key, readers), MAX_NAMED_COPIES);
   }
 
   /** `undefined` if the peer's copy of this rumor is for anybody. */
