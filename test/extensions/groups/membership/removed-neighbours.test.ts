@@ -9,7 +9,7 @@ afterEach(() => void jest.restoreAllMocks());
 
 // With these seeds, members who answered each new neighbour with requests would send tens of thousands.
 test.each([
-  [true, 4],
+  [true, 5],
   [false, 3],
 ])('the overlay calms down after removals from a large group, among friends: %s', async (areFriends, seed) => {
   // The ids and the nodes' choices shape the overlay, and with it the traffic.
