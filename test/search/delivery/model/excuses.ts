@@ -666,12 +666,9 @@ const ROWS = {
     class: 'choice',
     isTold: true,
     manual: 'The rumor waits on disk, and the app gets the hint `no-proxy`.',
-    // A backup has the rumor that waits.
-    applies: ({ message: { by, holders } }) =>
-      holders.size > 0 &&
-      [...holders.keys()].every(
-        (one) => [by, by.successor].includes(one) && one.reported(['no-proxy'], one.startedAt) > 0,
-      ),
+    // It can also wait at a proxy on its walk, or on a device from a backup.
+    applies: ({ message: { holders } }) =>
+      holders.size > 0 && [...holders.keys()].every((one) => one.reported(['no-proxy'], one.startedAt) > 0),
   },
   'stranger-forgotten': {
     class: 'limit',
