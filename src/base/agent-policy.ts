@@ -20,8 +20,6 @@ export interface Trust {
   isCutOff?(): boolean;
   /** @internal The present devices of the friend who has removed this one. */
   successorsOf?(peer: PeerId): readonly PeerId[] | undefined;
-  /** @internal Whether a friend has restored this device from a backup. */
-  isRestored?(peer: PeerId): boolean;
   /** @internal Set on a device from a backup. */
   restore?(): RestoreKind | undefined;
   /** @internal Whether this trust may be as old as a backup. The user's apps that gossip are then offline. */

@@ -208,10 +208,6 @@ export class NodeExtensions implements ExtensionsPart {
     return this.me?.gestures;
   }
 
-  isRestored(peer: PeerId): boolean {
-    return this.me?.isRestored(peer) === true;
-  }
-
   successorsOf(peer: PeerId): readonly PeerId[] | undefined {
     return this.me?.successorsOf(peer);
   }

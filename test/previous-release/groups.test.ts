@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { hasPhoto, linesIn, namesIn, sendPhoto, textOf, type Post } from './apps.ts';
-import { BOTH_ROLES, MixedNetwork } from './mixed-network.ts';
+import { BOTH_ROLES, MixedNetwork, today } from './mixed-network.ts';
 
 describe.each(BOTH_ROLES)('a group that Ann founds on %s, with members on the other', (_, one, other) => {
   /** Ann has invited Bob, and Bob has invited Cat, who runs Ann's release. */
@@ -96,7 +96,7 @@ describe.each(BOTH_ROLES)('a group that Ann founds on %s, with members on the ot
       await network.settle(atAnn.remove(cat.id));
       await network.settle(sendPhoto(atAnn));
       await ann.stop();
-      expect(ann.problems.splice(0)).toMatchObject([{ name: 'unheard' }]);
+      expect(ann.problems.splice(0)).toMatchObject(one === today ? [] : [{ name: 'unheard' }]);
 
       const atBob = await (await bob.start()).group<Post>('trip');
       await network.settle();

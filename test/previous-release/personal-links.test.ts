@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { hasPhoto, linesIn, namesIn, sendPhoto, textOf, type Post } from './apps.ts';
-import { BOTH_ROLES, MixedNetwork } from './mixed-network.ts';
+import { BOTH_ROLES, MixedNetwork, today } from './mixed-network.ts';
 
 describe.each(BOTH_ROLES)('at a relay on %s', (_, atRelay) => {
   test.each(BOTH_ROLES)(
@@ -27,7 +27,7 @@ describe.each(BOTH_ROLES)('at a relay on %s', (_, atRelay) => {
       const again = await (await ann.start()).group<Post>('board');
       await network.settle();
       await network.settle(again.remove(again.people.find(({ name }) => name === 'Eve')!.id));
-      expect(ann.problems.splice(0)).toMatchObject([{ name: 'unheard' }]);
+      expect(ann.problems.splice(0)).toMatchObject(one === today ? [] : [{ name: 'unheard' }]);
       await network.settle(again.send('rice'));
       await ann.stop();
 

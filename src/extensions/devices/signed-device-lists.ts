@@ -32,8 +32,6 @@ export interface SignedDeviceList {
 export interface KnownDevices extends SignedDeviceList {
   readonly inside: readonly PeerId[];
   readonly removed: readonly PeerId[];
-  /** The current devices that came from a backup. Absent if there is none, and up to release 0.10. */
-  readonly restored?: readonly PeerId[];
   /** The removed devices that may still be in this node's groups, since no list with `covered` has named them yet. */
   readonly pending?: readonly PeerId[];
   /** True if the person was no friend when the list came, so that none of these devices has been added. */
@@ -329,17 +327,12 @@ function devicesIn(
   if (!members.isIn(peer)) return undefined;
   // The grant of a device stops counting if a removal of its signer does not keep it.
   const unseated = [...(before?.inside ?? []), ...(before?.removed ?? [])].filter((one) => !members.members.has(one));
-  // A spare key signs no profile.
-  const restored = members.grants.flatMap(({ device, under, isOpen }) =>
-    isOpen && under?.under !== undefined && members.profileBy(under.device) === undefined ? device : [],
-  );
   const next: KnownDevices = {
     creator,
     name,
     statements: members.statements.map(({ signed }) => signed),
     inside: devices.filter(({ isIn }) => isIn).map(({ device }) => device),
     removed: [...new Set([...devices.filter(({ isIn }) => !isIn).map(({ device }) => device), ...unseated])],
-    ...(restored.length > 0 && { restored }),
   };
   return { known: next, grants: members.grants.flatMap(({ id, isOpen }) => (isOpen ? id : [])), unseated };
 }

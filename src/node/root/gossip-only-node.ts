@@ -86,7 +86,6 @@ function withoutExtensions(core: CorePort): NoExtensions {
     isOursInGroup: () => false,
     nameOf: nothing,
     isRemoved: () => false,
-    isRestored: () => false,
     successorsOf: nothing,
     personOf: (peer) => (peer === identity.id ? peer : undefined),
     choicesOf: nothing,

@@ -29,7 +29,6 @@ export function nodeTrust({ known, host, part }: NodeTrustPort): Trust {
       part().gestures?.isUnaware(peer) === true && !Object.values(config ?? {}).includes('anybody'),
     personOf: (peer) => part().personOf(peer),
     successorsOf: (peer) => part().successorsOf?.(peer),
-    isRestored: (peer) => part().isRestored?.(peer) === true,
     restore: () => part().backups?.restore(),
     choicesOf: (agent) => part().choicesOf(agent),
     warnings: () => part().warnings(),

@@ -158,7 +158,7 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['backup', { by: 'Cat', file: 13 }],
     ['leave', { by: 'Cat', group: 'trip' }],
   ],
-  'keeper-drops-largest': [
+  'full-keeper-confirms': [
     ['add', { device: 'Ann' }],
     ['add', { device: 'Bob' }],
     ['add', { device: 'Kim', isKeeper: true }],

@@ -231,13 +231,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ignored: ['calls-take-effect'],
     seed: 63,
   },
-  'keeper-drops-largest': {
-    fault: 'A full keeper drops the largest file, not the oldest',
+  'full-keeper-confirms': {
+    fault: 'A full keeper confirms a file that it does not store',
     changes: [
       change(
         'extensions/keepers/server/keeper-stores.ts',
-        'chains.get(FILE_CHAIN)!.wholeMs',
-        '-chains.get(FILE_CHAIN).itemBytes',
+        "if (!this.#hasRoom(known, put)) return 'full';",
+        'if (!this.#hasRoom(known, put)) return { changes: [], updates: [] };',
       ),
     ],
     checker: 'files-arrive',

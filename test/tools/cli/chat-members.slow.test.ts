@@ -12,8 +12,9 @@ async function typing(node: HearsayNode, group: Group<string>): Promise<(line: s
   return (line) => commands.run(line.split(' ')[0]!, line.split(' ')[1] ?? '', group.people);
 }
 
-test('a removal asks first, and warns of members who are away before it goes ahead', async () => {
+test('a removal asks first, and warns of absent members who may not invite before it goes ahead', async () => {
   const [[ann, trip], [bob], [cat]] = await new Friends().group('Ann', 'Bob', 'Cat');
+  await trip.setInviters('admins');
   await Promise.all([bob.close(), cat.close()]);
   await people(trip, (all) => all.filter(({ online }) => online).length === 1);
   const type = await typing(ann, trip);

@@ -54,7 +54,7 @@ test('a refused file has its reason, and leaves its room to the next', async () 
   expect(await sizeAtBob(files[2]!)).toBe(3 * MIB);
 });
 
-test("a backup holds or names the files of a private group's documents, and names an unopened document", async () => {
+test("a backup holds or names the files of a private group's documents, and fetches an unopened document", async () => {
   const phone = await start('phone');
   const laptop = await start('laptop', { link: await phone.me.link({ confirm: () => true }), showCode() {} });
   const [hers, same] = [await phone.group('home'), await laptop.group('home')];
@@ -66,14 +66,12 @@ test("a backup holds or names the files of a private group's documents, and name
   await until(() => photosIn(same).size === 2, pause);
   await same.file(cake).blob();
   await whenSaved(openDoc(same, 'recipes'));
-  const reasons: string[] = [];
-  same.events$.subscribe(({ name, reason }) => name === 'incomplete' && reasons.push(reason));
   const backup = await laptop.me.backup();
   expect(backup.leftOut).toEqual([{ group: 'home', file: pie.file, size: 20, reason: 'not-here' }]);
-  expect(reasons).toEqual([expect.stringContaining('lacks doc/diary,')]);
   await Promise.all([phone.close(), laptop.close()]);
   const restored = await (await start('new', { backup })).group('home');
   expect((await restored.file(cake).blob()).size).toBe(10);
+  await until(() => openDoc(restored, 'diary').getText().toJSON() === 'Monday', pause);
 });
 
 test('a backup holds a complete file that is still being synced, and names a partial one', async () => {

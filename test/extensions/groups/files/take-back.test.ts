@@ -68,7 +68,7 @@ test.each([
 
     [ann, hers] = await open('ann');
     await hers.upgrade();
-    await hers.setRole(bob.id, 'reader');
+    await hers.setRole(bob.id, 'reader', { force: true });
     [bob, his] = await open('bob');
     [cat, cats] = await open('cat');
     for (const group of [his, cats]) {
