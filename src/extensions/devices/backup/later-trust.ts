@@ -7,15 +7,9 @@ import type { AgentEvent } from '../../../base/agent.ts';
 import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import type { PalsApi } from '../../../pals/pals-api.ts';
 import { ORIGIN, UNRESTORED, type BackupOrigin } from '../device-linking-agent.ts';
-import type { DeviceGroupReconciler } from '../device-group-reconciler.ts';
+import type { DeviceGroupReconciler, RestorePort } from '../device-group-reconciler.ts';
 import { endedKey, PAL } from '../device-map.ts';
 import type { SettingChange, TrustSettingsSync } from '../trust-settings-sync.ts';
-
-/** A restored device's apps are offline until it knows the user's trust. */
-export interface RestorePort {
-  isUnconfirmed(): boolean;
-  confirmRestore(): Promise<void>;
-}
 
 export interface LaterTrustPort extends RestorePort {
   readonly our: PeerId;
