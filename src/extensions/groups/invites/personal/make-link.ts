@@ -100,7 +100,7 @@ function verdictOn({ keepers, membership }: GroupCore): 'kept' | 'full' | 'out' 
   if (!membership.isIn) return 'out';
   if (keepers.reported.some(({ id, hasAll }) => hasAll && keepers.named.includes(id))) return 'kept';
   const stores = keepers.connected.filter(({ keeper }) => keepers.named.includes(keeper));
-  // A friend's keeper evicts instead of refusing.
+  // A friend's keeper of 0.12 evicts instead of refusing.
   const areFull = stores.every((store) => isFull(store) || intactChainIn(store, 'log') === undefined);
   return stores.length > 0 && areFull ? 'full' : undefined;
 }
