@@ -1,6 +1,7 @@
 /**
- * The calls of `tab.pals`, and those that an entry point adds, as data. They have a stash of their own, which the tab with the node reads before any app
- * starts. The stash of each app names them too, in their places among its messages. A receipt makes each happen once.
+ * The calls of `tab.pals`, and those that an entry point adds, as data. They have a stash of their own, which the tab
+ * with the node reads before any app starts. The stash of each app names them too, in their places among its messages.
+ * A receipt makes each happen once.
  */
 import { expect } from '../base/errors.ts';
 import { implementationOf } from '../base/util/public-api-facade.ts';

@@ -144,7 +144,7 @@ export class SyncBarrier {
   /**
    * Decides on every cut of another device's log, and raises `unheard` if it may lose something. An unread keeper never
    * stops a cut, since one that is gone would stop it for good.
-   * @throws HearsayError `HEARSAY_UNREACHABLE` if an absent member would lose what they have accepted, unless `isForced`
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if an absent member would lose accepted entries, unless `isForced`
    */
   decide(device: PeerId, { members, keepers }: Unheard, cut: Cut, isForced: boolean): void {
     const group = this.#group;
