@@ -10,6 +10,8 @@ declare const page: SharedPage;
 export interface Row {
   /** Mum owns the group, Dad has joined, and Kim has a link. Kim joins after a takeover by Dad. */
   readonly by: 'Mum' | 'Dad' | 'Kim';
+  /** Kim has joined too, and is away. */
+  readonly hasKim?: true;
   press(tab: Tab): Promise<unknown>;
   /** Defaults to a change of the group's devices. */
   readonly role?: string;
@@ -20,6 +22,12 @@ export interface Row {
 }
 
 const twice = (label: string): readonly string[] => [label, label];
+
+async function makeDadAReader(tab: Tab): Promise<void> {
+  await underPeople(tab, 'Dad');
+  await find(tab, 'label', 'Can only read', 'click');
+  await press(tab, 'Save');
+}
 
 /** By the function of the bar that makes the button. */
 export const BUTTONS: Readonly<Record<string, Row>> = {
@@ -47,15 +55,16 @@ export const BUTTONS: Readonly<Record<string, Row>> = {
     press: (tab) => press(tab, 'Read more and decide').then(() => press(tab, 'Make Dad the owner')),
     role: 'Dad: owner',
   },
-  roleForm: {
+  roleForm: { by: 'Mum', press: makeDadAReader, role: 'Dad: reader', success: 'Saved' },
+  makeOrAsk: {
     by: 'Mum',
+    hasKim: true,
     async press(tab) {
-      await underPeople(tab, 'Dad');
-      await find(tab, 'label', 'Can only read', 'click');
-      await press(tab, 'Save');
+      await makeDadAReader(tab);
+      await says(tab, 'Not everybody is here');
+      await press(tab, 'Do it anyway');
     },
     role: 'Dad: reader',
-    success: 'Saved',
   },
   leaveSheet: {
     by: 'Dad',
@@ -79,7 +88,7 @@ export const devicesAt = (tab: Tab): Promise<string[]> =>
 export async function userOf(
   site: Site,
   ends: (() => unknown)[],
-  { by }: Row,
+  { by, hasKim }: Row,
 ): Promise<{ readonly tab: Tab; readonly url: string }> {
   const host = await serveFiles(site.files);
   ends.push(host.close);
@@ -92,13 +101,14 @@ export async function userOf(
   const [dads, kims] = [await linkFor(mum, 'Dad'), await linkFor(mum, 'Kim')];
   await mum.run(() => page.inGroup((group) => group.invite({ for: group.people.find(({ me }) => me)! })));
   const tabs: Partial<Record<Row['by'], Tab>> = { Mum: mum, Dad: await join(siteOf('Dad'), dads) };
+  if (by === 'Kim' || hasKim) tabs.Kim = await join(siteOf('Kim'), kims);
   if (by === 'Kim') {
-    tabs.Kim = await join(siteOf('Kim'), kims);
     await tabs.Dad?.run(() => page.inGroup((group) => group.takeOver()));
-    await find(tabs.Kim, 'button', 'Read more and decide');
+    await find(tabs.Kim!, 'button', 'Read more and decide');
   }
   await underPeople(mum);
   await find(mum, '.person', 'DadOnline');
+  if (hasKim) await find(mum, '.person', 'KimOnline');
   await mum.press('Escape');
   const tab = tabs[by]!;
   for (const other of Object.values(tabs)) if (other !== tab) await other.close();

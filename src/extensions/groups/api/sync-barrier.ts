@@ -212,8 +212,10 @@ export class SyncBarrier {
 
   /** The people who may have more from `devices`. Unless `isInStep`, online members count, too. */
   #witnessesOf(devices: readonly PeerId[], isInStep: boolean): readonly Person[] {
-    if (isInStep && this.#areOnline(devices)) return [];
-    return this.#othersThan(devices).filter(({ online }) => !(isInStep && online));
+    // Without neighbours this device hears nobody, although the failure detector lists the others for a while.
+    const hasHeard = isInStep && (devices.length === 0 || this.#online.has(this.#group.port.our));
+    if (hasHeard && this.#areOnline(devices)) return [];
+    return this.#othersThan(devices).filter(({ online }) => !(hasHeard && online));
   }
 
   /**

@@ -51,6 +51,19 @@ test('a demotion warns while the relay is down', async () => {
   expect(ann.events).toMatchObject([{ name: 'unheard', reason: expect.stringContaining('a reader') }]);
 });
 
+test('a demotion counts nobody as heard once the last link is gone', async () => {
+  const world = new Timed();
+  const ann = await world.device('Ann');
+  await ann.open();
+  const [bob, cat] = [await (await world.device('Bob')).join(ann), await (await world.device('Cat')).join(ann)];
+  await world.settle(10_000);
+  // Their goodbyes are lost.
+  for (const host of ['host-1', 'host-2']) world.network.cut('host-0', host);
+  await Promise.all([bob.stop(), cat.stop()]);
+  const demotion = ann.trip.setRole(bob.id, 'reader');
+  await expect(world.until(demotion)).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: ['Cat'] });
+});
+
 test("leaving everywhere keeps the other device's item that only a slow relay has", async () => {
   const { world, ann, bob, strand, slowly } = await atRelay();
   await strand();
