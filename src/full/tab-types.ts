@@ -44,7 +44,8 @@ export interface TabNode extends Pick<CoreTabNode, 'id' | 'pals' | 'people$' | '
   use<T>(work: (node: LentNode<HearsayNode> & LentMe) => T | PromiseLike<T>): Promise<T>;
 }
 
-interface LentMe {
+/** `node.me` inside {@link TabNode.use}. @category Basics */
+export interface LentMe {
   readonly me: {
     /** @deprecated Call `tab.me.remove`. */
     readonly remove: never;
