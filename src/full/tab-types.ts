@@ -46,6 +46,7 @@ export interface TabNode extends Pick<CoreTabNode, 'id' | 'pals' | 'people$' | '
 
 /** `node.me` inside {@link TabNode.use}. @category Basics */
 export interface LentMe {
+  /** Lacks `remove`, since a page can end before its function has run. */
   readonly me: {
     /** @deprecated Call `tab.me.remove`. */
     readonly remove: never;
