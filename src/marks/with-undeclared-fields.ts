@@ -1,4 +1,4 @@
-/** Carries the fields that this device's schema lacks from an item's stored version into its edit. Sans-I/O. */
+/** Carries the fields that this device's schema lacks from an item's stored version into its edit. */
 import { readHex } from '../base/ids.ts';
 import { groupBy } from '../base/util/group-by.ts';
 import { compareOutputs } from './compare-outputs.ts';

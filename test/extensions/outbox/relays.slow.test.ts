@@ -67,7 +67,7 @@ describe('a relay that others have filled', () => {
     const { town, ann, sayMany } = await friendsAt(1);
     await fill(town, town.main);
     await town.visit(ann, () => sayMany(2));
-    await town.skipDays(33);
+    await town.skipDays(403);
     await town.visit(ann);
     expect(named(ann, 'outbox-trimmed')).toMatchObject([{ agent: 'chat', reason: 'age', count: 2 }]);
   });

@@ -52,6 +52,7 @@ test('status says why a friend who left is not connected, and when the node trie
   await using ann = await createNode({ dir, listen: 'ws://127.0.0.1:0', name: 'Ann' });
   const bob = await createNode({ dir: newDir(), listen: 'ws://127.0.0.1:0', name: 'Bob' });
   const trip = await ann.group('trip');
+  await bob.pals.redeem(await ann.pals.invite());
   await bob.accept(await trip.invite());
   expect((await run(['status', '-d', dir])).output.filter((line) => line.startsWith('pal '))).toEqual([]);
   expect((await run(['status', '-d', dir])).output).toEqual(

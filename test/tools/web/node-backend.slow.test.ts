@@ -110,6 +110,8 @@ test('the page may remove those whom its user let in, and nobody else', async ()
 
 test('the page learns who is away before a removal, and mutes, leaves and revokes', async () => {
   const [[ann, trip], [bob], [cat]] = await new Friends().group('Ann', 'Bob', 'Cat');
+  // A reader cannot hold what the removed one has written.
+  await trip.setRole(cat.id, 'reader');
   await Promise.all([bob.close(), cat.close()]);
   await people(trip, (all) => all.filter(({ online }) => online).length === 1);
   const source = await sourceOf(ann);

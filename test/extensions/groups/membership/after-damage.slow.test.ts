@@ -139,6 +139,7 @@ describe.each(LOSSES)('after %s', (harm) => {
 
   test("a friend's removed device stays removed", async () => {
     const { friends, start, restart, harms, ann, bob } = await scene();
+    await bob.pals.redeem(await ann.pals.invite());
     const phone = await friends.node('phone', { link: await bob.me.link(yes) });
     await until(() => ann.pals.targets().includes(phone.id));
     await phone.close();

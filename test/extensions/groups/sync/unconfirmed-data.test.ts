@@ -79,7 +79,8 @@ describe('retention', () => {
       code: 'HEARSAY_TOO_LARGE',
     });
     const sent = meter.texts.length;
-    expect(sent).toBeGreaterThan(15);
+    // The chat's quota is a third of the limit.
+    expect(sent).toBe(7);
     await ann.start();
     await world.settle();
     expect(ann.texts).toHaveLength(sent + 1);

@@ -211,7 +211,7 @@ describe('a friend who keeps', () => {
     },
   );
 
-  test('with little storage drops the oldest of those who take most, and the rest still arrives', () => {
+  test('with little storage keeps what it has confirmed, and refuses the rest', () => {
     const { circle, keeper, people } = friends(2, 40_000);
     const [ann, bob] = people as [Friend, Friend];
     circle.addKeeper(keeper, true);
@@ -222,11 +222,12 @@ describe('a friend who keeps', () => {
     takeTurns(circle, [bob], 20);
     const numbers = bob.heard.map((text) => parseInt(String(text)));
     expect(numbers.length).toBeGreaterThan(30);
-    expect(numbers).toEqual(Array.from({ length: numbers.length }, (_, i) => 100 - numbers.length + i));
-    // Bob says what he lacks, and Ann adds it.
+    expect(numbers).toEqual(Array.from({ length: numbers.length }, (_, i) => i));
+    const firstVisit = ann.member.traffic.sentBytes;
     for (let i = 0; i < 4; i += 1) takeTurns(circle, [ann, bob], 20);
-    expect(bob.heard).toHaveLength(100);
-    expect(ann.member.traffic.sentBytes).toBeLessThan(250_000);
+    expect(bob.heard).toHaveLength(numbers.length);
+    // Each visit offers the rest again, at no more than twice its size.
+    expect((ann.member.traffic.sentBytes - firstVisit) / 4).toBeLessThan(2 * 600 * (100 - numbers.length));
     // It said that it had no room.
     expect([...ann.member.accused, ...bob.member.accused]).toEqual([]);
   });
