@@ -37,7 +37,10 @@ export const scenario = {
       const trip = await laptop.group('group 0');
       /** @type {Group[]} */
       const atFriends = [];
-      for (const friend of friends) atFriends.push(await friend.accept(await trip.invite()));
+      for (const friend of friends) {
+        await friend.pals.redeem(await laptop.pals.invite());
+        atFriends.push(await friend.accept(await trip.invite()));
+      }
       for (let i = 0; i < groups; i += 1)
         await fill(laptop, `group ${i}`, i === 0 ? messages - (groups - 1) * IN_SMALL_GROUP : IN_SMALL_GROUP);
 

@@ -1,6 +1,6 @@
 /** The public interface of the `tabNode` of `hearsay`. Types only. */
 import type { Agent } from '../base/agent.ts';
-import type { Me } from '../extensions/devices/me-types.ts';
+import type { LentMe, Me } from '../extensions/devices/me-types.ts';
 import type { StateHistory } from '../extensions/replicas/layer/state-history.ts';
 import type {
   CoreTabApp,
@@ -42,15 +42,6 @@ export interface TabNode extends Pick<CoreTabNode, 'id' | 'pals' | 'people$' | '
    * @example const link = await tab.use((node) => node.pals.invite());
    */
   use<T>(work: (node: LentNode<HearsayNode> & LentMe) => T | PromiseLike<T>): Promise<T>;
-}
-
-/** `node.me` inside {@link TabNode.use}. @category Basics */
-export interface LentMe {
-  /** Lacks `remove`, since a page can end before its function has run. */
-  readonly me: {
-    /** @deprecated Call `tab.me.remove`. */
-    readonly remove: never;
-  };
 }
 
 /** The options of {@link TabNode.run}. @category Basics */

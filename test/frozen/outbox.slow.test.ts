@@ -172,7 +172,7 @@ test("a device offers a new reader the item that the user's other device has rei
   await expectSoon(() => cats.items('offer').map(({ data }) => data.id), ['car']);
 });
 
-test("the items that 0.8 has written for a friend's removed device are not reported as missed", async () => {
+test("a friend's next device misses nothing that 0.8 has written for the removed one", async () => {
   const { nodes, expected, start } = await withRelay('0.8', 'outbox');
   const options = { keepers: expected.keepers, outbox: true };
   const [ann, bob] = [await start('ann'), await nodes.start('bob', options)];
@@ -189,6 +189,7 @@ test("the items that 0.8 has written for a friend's removed device are not repor
   lines.app.events$.subscribe(({ name }) => name === 'missed' && missed.push('lines'));
   await runLines(nodes.library, ann);
   await (await runOffers(nodes.library, ann)).publish('offer', { id: 'kite', what: 'a kite' });
-  await expectSoon(() => [missed.length > 0, his.items('offer').some(({ data }) => data.id === 'kite')], [true, true]);
-  expect(missed).toEqual(['lines']);
+  await expectSoon(() => his.items('offer').some(({ data }) => data.id === 'kite'), true);
+  await expectSoon(() => lines.all().toSorted(), LINES.toSorted());
+  expect(missed).toEqual([]);
 });

@@ -151,7 +151,7 @@ describe.each([2, 3])('a group of 0.1 under protocol v%i', (protocol) => {
     expect([linesOf(trip), namesOf(trip)]).toEqual([expected.views.bob.history, ['Ann', 'Bob', 'Cat']]);
     await (await (await nodes.start('dan')).accept(await trip.invite())).send('hello');
     await expectSoon(() => linesOf(trip).at(-1), 'Dan: hello');
-    await trip.remove(trip.people.find(({ name }) => name === 'Cat')!.id);
+    await trip.remove(trip.people.find(({ name }) => name === 'Cat')!.id, { force: protocol === 2 });
     const view = await viewOfGroup(trip, 3);
     await nodes.stopAll();
 

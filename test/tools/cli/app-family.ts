@@ -62,6 +62,7 @@ export class AppFamily {
     await whenSaved(doc);
     const invite = await ann.group.invite();
     const bob = await this.come(this.bob, {}, (node) => node.accept(invite));
+    await bob.node.pals.redeem(await ann.node.pals.invite());
     const link = await ann.node.me.link({ confirm: () => true });
     const phone = await this.come(newDir(), { link }, (node) => until(() => node.groups.includes('home')));
     this.phone = phone.node.id;
