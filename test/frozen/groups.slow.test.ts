@@ -91,10 +91,10 @@ test.each(['0.1', 'format-4', '0.2'])(
     await expectSoon(() => plan.toString(), PLAN);
     const eve = await nodes.start('eve');
     // Before 0.2, only the inviter's record told a link to a group from one for a friendship.
-    const code = name === '0.2' ? 'HEARSAY_INVITE_USED' : 'HEARSAY_BAD_INVITE';
+    const refusal = (code: string) => ({ code: name === '0.2' ? code : 'HEARSAY_BAD_INVITE' });
     for (const link of [expected.links.used, expected.links.device])
-      await expect(eve.accept(link)).rejects.toMatchObject({ code });
+      await expect(eve.accept(link)).rejects.toMatchObject(refusal('HEARSAY_INVITE_USED'));
     await ann.group('left');
-    await expect(eve.accept(expected.links.left)).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });
+    await expect(eve.accept(expected.links.left)).rejects.toMatchObject(refusal('HEARSAY_NOT_A_MEMBER'));
   },
 );
