@@ -49,7 +49,7 @@ const CALLS = {
     return async () => expect(await cat.visit(async () => cat.names)).toEqual(['Ann', 'Cat']);
   },
   async setRole({ ann, cat }: Cast) {
-    await ann.board.setRole(ann.person('Bob').id, 'reader');
+    await ann.board.setRole(ann.person('Bob').id, 'reader', { force: true });
     return async () => expect(await cat.visit(async () => cat.person('Bob').role)).toBe('reader');
   },
   async leave({ bob, cat }: Cast) {
