@@ -4,6 +4,9 @@
  */
 import { expect } from './errors.ts';
 
+/** Apart from the others, so that the script that blocks a page holds only these. */
+export const REMOVED_FROM_SHARE = { confirmJoin: 'a personal link always asks' } as const;
+
 /** By the call that took them. Each text continues "to be left out, since". */
 export const REMOVED_OPTIONS = {
   createNode: {
@@ -18,7 +21,7 @@ export const REMOVED_OPTIONS = {
   group: { keep: '`retention` replaces it', 'files.keep': '`files.quota` replaces it' },
   send: { keep: '`ephemeral: true` replaces `keep: false`' },
   invite: { befriend: "a group's invite makes no friend. For a friendship, call `pals.meet` at both ends" },
-  share: { confirmJoin: 'a personal link always asks' },
+  share: REMOVED_FROM_SHARE as Readonly<Record<string, string>>,
   remove: {
     now: 'a removal waits for no absent member, and what members have accepted stays',
     unfriend: 'a group makes no friends. To end a friendship, call `pals.part`',
@@ -30,7 +33,12 @@ export const REMOVED_OPTIONS = {
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` if `options` has a removed option of that call */
 export function refuseRemovedOptions(call: keyof typeof REMOVED_OPTIONS, options: unknown): void {
-  for (const [field, reason] of Object.entries(REMOVED_OPTIONS[call])) {
+  refuseOptions(REMOVED_OPTIONS[call], options);
+}
+
+/** @param removed a row of {@link REMOVED_OPTIONS} */
+export function refuseOptions(removed: Readonly<Record<string, string>>, options: unknown): void {
+  for (const [field, reason] of Object.entries(removed)) {
     const value = field
       .split('.')
       .reduce<unknown>((within, key) => Reflect.get(Object(within) as object, key), options);

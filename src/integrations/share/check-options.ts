@@ -1,7 +1,7 @@
 /** Checks the options that `share` adds. `withGossip` and the node check the others. */
 import { expectFunction, expectObject, expectText } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { refuseRemovedOptions } from '../../base/removed-options.ts';
+import { refuseOptions, REMOVED_FROM_SHARE } from '../../base/removed-options.ts';
 import type { ShareOptions } from './share-types.ts';
 
 /** Leaves room for the number of a further group in the 64 bytes of its name. */
@@ -10,7 +10,7 @@ const MAX_NAME_BYTES = 60;
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function checkOptions(options: ShareOptions): void {
   expectObject('options', options);
-  refuseRemovedOptions('share', options);
+  refuseOptions(REMOVED_FROM_SHARE, options);
   const { name, relay, keys, state, store, refresh, user, invites = 'personal', bar, texts, node } = options;
   expectText('name', name);
   const { length } = new TextEncoder().encode(name);

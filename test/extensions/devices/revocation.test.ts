@@ -19,15 +19,17 @@ test('a group that the app has closed is covered', async () => {
   expect([bob.people, phone.texts]).toEqual([['Ann: 1', 'Bob: 1'], []]);
 });
 
-test('one absent member stops the removal, although another is online', async () => {
+test('an absent member does not delay the removal, and follows on her return', async () => {
   const world = new Timed();
   const [laptop, , cat] = await world.group('Ann', 'Bob', 'Cat');
   const phone = await laptop.link();
   for (const one of [phone, cat]) await one.stop();
   await world.settle();
-  const refusal = { code: 'HEARSAY_UNREACHABLE', value: ['trip'], message: expect.stringContaining('Cat in "trip"') };
-  await expect(world.until(laptop.node.me.remove(phone.id))).rejects.toMatchObject(refusal);
-  expect(laptop.node.me.devices).toHaveLength(2);
+  expect(await world.until(laptop.node.me.remove(phone.id))).toEqual([]);
+  expect(laptop.node.me.devices).toHaveLength(1);
+  await cat.start();
+  await world.settle();
+  expect(cat.people.toSorted()).toEqual(['Ann: 1', 'Bob: 1', 'Cat: 1']);
 });
 
 test('a group that this device has left is reported, and the inviter removes the lost device there', async () => {
@@ -173,16 +175,25 @@ test('the inviter removes a lost device from a group that its sibling was let in
   expect([bob.people, laptop.texts]).toEqual([['Bob: 1'], []]);
 });
 
-test('a keeper that has all of this device does not stand in for an absent member', async () => {
+test('an absent member keeps a line of the lost device that the keeper and the remover lack', async () => {
   const world = new Timed();
   const [bob, laptop] = await world.group('Bob', 'Ann');
   const phone = await laptop.link();
-  await laptop.befriend(await world.device('Keeper', { storeForFriends: true }));
+  const keeper = await world.device('Keeper', { storeForFriends: true });
+  await laptop.befriend(keeper);
+  await world.settle();
+  for (const one of [laptop, keeper]) await one.stop();
+  await phone.say('last');
   await world.settle();
   for (const one of [bob, phone]) await one.stop();
+  await keeper.start({ storeForFriends: true });
+  await laptop.start();
   await world.settle();
-  expect(laptop.trip.keepers).toMatchObject([{ hasAll: true }]);
-  await expect(world.until(laptop.node.me.remove(phone.id))).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
+  expect([laptop.trip.keepers, laptop.texts]).toMatchObject([[{ hasAll: true }], []]);
+  await world.until(laptop.node.me.remove(phone.id));
+  await bob.start();
+  await world.settle();
+  expect([bob.texts, laptop.texts]).toEqual([['last'], ['last']]);
 });
 
 test('a backup from before a device was linked stays in the list, and can be revoked', async () => {
