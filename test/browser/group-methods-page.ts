@@ -127,7 +127,9 @@ export const stories = {
     await until(() => me.devices.length === 2);
     await me.remove(tablet.id);
     const devices = me.devices.length;
-    const restored = texts(await open(await start('Ann', { backup: await me.backup() })));
+    const next = await start('Ann', { backup: await me.backup() });
+    await watched('me', next.me).confirmRestore();
+    const restored = texts(await open(next));
     await me.revoke(me.backups[0]!.id);
     return { devices, restored, backups: me.backups };
   },

@@ -9,6 +9,8 @@ async function withKiosk() {
   const kiosk = await table.add('kiosk');
   const group = await table.until(bot.node.group('work'));
   await table.after(kiosk.node.accept(await table.until(group.invite({ device: true }))));
+  expect(bot.node.pals.targets()).not.toContain(kiosk.id);
+  await table.after(befriend(bot.node, kiosk.node));
   await table.after(bot.node.pals.meet(ann.id, ['family']), bot.say('for all'));
   expect(kiosk.got).toEqual(['for all']);
   return { table, bot, ann, kiosk };
