@@ -129,7 +129,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'pals-before-relay': {
     fault: "pals in the LAN take both reservations, and the app's relay gets none",
-    changes: [[CONNECTIONS, 'this.#wantsRelay(peer, link.address)', 'this.#relays.size < 2 && this.#mayRelay(known)']],
+    changes: [[CONNECTIONS, 'this.#wantsRelay(peer, link.address)', 'this.#relays.size < 2 && this.mayRelay(peer)']],
     plan: 27,
   },
   'no-order': {
