@@ -1,11 +1,12 @@
 /** The handles that `node.run` returns. Types only. */
 import type { Observable } from 'rxjs';
-import type { Agent, AgentEvent, MarkedData, Publication, Rumor } from '../../base/agent.ts';
+import type { Agent, MarkedData, Publication, Rumor } from '../../base/agent.ts';
 import type { Explanation, Trace } from '../../base/delivery-trace-types.ts';
 import type { RumorId } from '../../base/ids.ts';
+import type { AppEvent } from '../../base/stranded-event.ts';
 import type { DeclaredAgent, DeclaredApp } from '../../marks/define-agent.ts';
 import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, ProofOf, UnknownData } from '../../marks/define-marks.ts';
-import type { SchemaTable } from '../../marks/mark-schemas.ts';
+import type { SchemaOf, SchemaTable } from '../../marks/mark-schemas.ts';
 import type { InputOf, OutputOf, Schema } from '../../marks/schema-validation.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import type { Members } from '../../wrapper/room/member-types.ts';
@@ -41,7 +42,7 @@ export interface App extends AsyncDisposable {
    * The agent's problems and changes of status: `failed`, `lagged`, `config-differs`, `bad-rumor`, … Each subscriber
    * first gets the events of the agent's start, 100 at most.
    */
-  readonly events$: Observable<AgentEvent>;
+  readonly events$: Observable<AppEvent>;
   /**
    * Emits after the agent has handled events, so its state may have changed. Events of one turn emit once. A hot
    * Observable.
@@ -152,7 +153,7 @@ export interface RoomCalls<S extends SchemaTable = MarkSchemas, Presence extends
   ask<M extends RequestOf<S>>(
     id: string,
     event: M,
-    data: MarkInput<S, M>,
+    data: InputOf<SchemaOf<S[M]>>,
     options?: { readonly signal?: AbortSignal | undefined },
   ): Promise<ReplyOf<S[M]>>;
 }

@@ -1,6 +1,7 @@
 /** `app.events$`. Every layer of an app emits here, so the logger and late subscribers get the same events from all. */
 import { defer, merge, ReplaySubject, Subject, type Observable } from 'rxjs';
 import type { AgentEvent } from '../../base/agent.ts';
+import type { AppEvent } from '../../base/stranded-event.ts';
 
 /** The most start events that `events$` replays to each subscriber (our choice). */
 export const MAX_START_EVENTS = 100;
@@ -19,11 +20,12 @@ export class AppEvents {
   /** Among friends. A group's warning is a standing one, which may end. */
   #isNearlyFull = false;
   #isStarted = false;
-  readonly stream: Observable<AgentEvent> = merge(
+  /** Only `strandedEvent` makes a `stranded`. */
+  readonly stream = merge(
     this.#live,
     this.#start,
     defer(() => [...this.standing(), ...this.#outdated]),
-  );
+  ) as Observable<AppEvent>;
 
   /** The fields of the app's status that follow from its events. */
   get status(): { readonly isOutdated?: true; readonly isLogNearlyFull?: true } {

@@ -106,7 +106,7 @@ export class RunningApp implements App {
   readonly #host: Host;
   readonly port: ExplainAppPort;
   readonly events: AppEvents;
-  readonly events$: Observable<AgentEvent>;
+  readonly events$: App['events$'];
   readonly #rumors = {
     published: new Subject<Rumor & Publication>(),
     received: new Subject<Rumor>(),

@@ -23,10 +23,15 @@ void ((await app.ask(id, 'price', 'plums')) satisfies number);
 void ((await app.ask(id, 'add', [1, 2], { signal: AbortSignal.abort() })) satisfies number);
 await app.ask(id, 'price', 1); // expect: TS2345
 await app.ask(id, 'line', 'hello'); // expect: TS2345
+await app.publish('price', 'plums'); // expect: TS2345
+app.events$.subscribe(({ name, value }) => name === 'stranded' && value === 'member-unreached');
+app.events$.subscribe(({ name, value }) => name === 'stranded' && value === 'member-unreachd'); // expect: TS2367
 withGossip(handlers(shop, { price: { receive: 'nameOf' } }), { events }); // expect: TS2769
 withGossip({}, { events: { price: { schema: z.string(), replay: z.number() } } }); // expect: TS2769
 
 export const named: EventsApp<typeof events, typeof presence> = app;
+export const publish = <M extends keyof typeof events>(mark: M, data: full.MarkInput<typeof events, M>) =>
+  named.publish(mark, data);
 export const loose: EventsApp<typeof events> = app;
 
 const fullApp = await fullNode.run('shop', full.withGossip({}, { events, presence }));
