@@ -76,6 +76,24 @@ export const stories = {
     return { hasOlder, history, places, moved, groups: node.groups, left: texts(await open(node)) };
   },
 
+  async full() {
+    const options = { dir: crypto.randomUUID(), keepers: [] };
+    const node = await start('Ann', options);
+    const first = await node.group('trip');
+    const outcomeOf = (group: Group) =>
+      group.send('x'.repeat(10_000)).then(
+        () => 'sent',
+        ({ value }) => value,
+      );
+    const outcomes: unknown[] = [];
+    while (outcomes.every((one) => one === 'sent'))
+      outcomes.push(...(await Promise.all(Array.from({ length: 100 }, () => outcomeOf(first)))));
+    await node.close();
+    const group = await (await start('Ann', options)).group('trip');
+    const missing = outcomes.filter((one) => one === 'sent').length - group.history.length;
+    return { textMib: Math.round((group.history.length * 10_000) / 2 ** 20), missing, next: await outcomeOf(group) };
+  },
+
   async together() {
     const [ann, bob] = await annAndBob();
     await ann.send(await ann.attach(new Blob(['photo'])));

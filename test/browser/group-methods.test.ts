@@ -30,6 +30,7 @@ let tab: Tab;
       'alone',
       { hasOlder: true, history: ['first', 'three', 'four'], places: [2, 0], moved: 'map', groups: ['next'], left: [] },
     ],
+    ['a group at its quota opens again with all its messages', 'full', { textMib: 31, missing: 0, next: 'chat-full' }],
     ['two members share a file, a status and a replica', 'together', { file: 'photo', unread: 0, muted: [] }],
     [
       'roles and the owner change',
