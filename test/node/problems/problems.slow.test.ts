@@ -85,9 +85,12 @@ describe('the console', () => {
   });
 
   test.each([
-    [{ answer: String }, 'sent "offer", an item that this app does not list with a `key`'],
-    [{ offer: { ...offer, schema: z.object({ id: z.number() }) } }, 'sent "offer", whose data do not fit'],
-  ])('an item that another version cannot read gets one line, and its withdrawal none', async (schemas, line) => {
+    [
+      { answer: String },
+      ['an item is not forwarded until', 'sent "offer", an item that this app does not list with a `key`'],
+    ],
+    [{ offer: { ...offer, schema: z.object({ id: z.number() }) } }, ['sent "offer", whose data do not fit']],
+  ])('an item that another version cannot read is named once, and its withdrawal never', async (schemas, texts) => {
     const town = new Programs();
     const { ann, bob } = await town.friends();
     await bob.run('lend', withGossip({}, { marks: defineMarks(schemas as never) }));
@@ -97,7 +100,7 @@ describe('the console', () => {
     await town.pass(120_000);
     await app.withdraw('offer', 'drill');
     await town.pass(120_000);
-    expect(printed).toEqual(lines(line));
+    expect(printed).toEqual(lines(...texts));
   });
 
   test('a reply that does not fit is named by its mark', async () => {
