@@ -13,6 +13,8 @@ const OUTBOX = '/~/group/outbox/';
 interface UnsentMessage extends AppMessage {
   /** The encoded size of the message's data. */
   readonly bytes: number;
+  /** Orders the messages of several sessions, whose numbers each begin at 1. Absent up to release 0.12. */
+  readonly place?: number;
 }
 
 export class TransactionalOutbox {
@@ -21,6 +23,7 @@ export class TransactionalOutbox {
   /** The size of each message that is not in the group's log yet, by key. It includes uncommitted messages. */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
+  #lastPlace = 0;
   /** The keys of the committed messages that still have to be appended to the log. */
   readonly #due = new Set<string>();
   #appending: Promise<unknown> = Promise.resolve();
@@ -33,7 +36,8 @@ export class TransactionalOutbox {
   constructor(saved: Bowl['saved'], view: AppLogView) {
     this.#saved = saved;
     this.#view = view;
-    for (const key of this.#keys.sort((a, b) => this.#at(a)!.number - this.#at(b)!.number)) {
+    for (const key of this.#keys.sort((a, b) => this.#placeOf(a) - this.#placeOf(b))) {
+      this.#lastPlace = this.#placeOf(key);
       this.#due.add(key);
       this.#count(key, this.#at(key)!.bytes);
     }
@@ -55,6 +59,7 @@ export class TransactionalOutbox {
   add(message: AppMessage, bytes: number): readonly Effect[] {
     const key = OUTBOX + nameOf(message);
     this.#count(key, bytes);
+    this.#lastPlace += 1;
     const committed: Task = () => {
       if (this.#sizes.has(key)) this.#due.add(key);
       void this.flush();
@@ -62,7 +67,7 @@ export class TransactionalOutbox {
     // Append only once the outbox is on disk: the host performs `deliver` after it has committed the event.
     const sign = { type: 'fact', mark: 'task', data: committed } as const;
     return [
-      save(key, { ...message, bytes } satisfies UnsentMessage),
+      save(key, { ...message, bytes, place: this.#lastPlace } satisfies UnsentMessage),
       { type: 'deliver', wire: SENDING_WIRE, sign, src: this.#view.our, bytes: 0 },
     ];
   }
@@ -132,6 +137,11 @@ export class TransactionalOutbox {
 
   get #keys(): string[] {
     return [...this.#saved.keys()].filter((key) => key.startsWith(OUTBOX));
+  }
+
+  #placeOf(key: string): number {
+    const { number, place = number } = this.#at(key)!;
+    return place;
   }
 
   #at(key: string): UnsentMessage | undefined {
