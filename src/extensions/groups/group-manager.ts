@@ -23,7 +23,7 @@ import { after } from './api/after.ts';
 import { InviteRedemptionClient, type InviterPort, type JoinRoute } from './invites/invite-redemption-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
 import type { PersonalLinksPort } from './invites/personal/personal-route.ts';
-import { closedText } from './keepers/client/keeper-status-text.ts';
+import { closedText, LEFT_TEXT } from './keepers/client/keeper-status-text.ts';
 import { GroupJoiner } from './invites/group-joiner.ts';
 import type { AnyHandle } from './lifecycle/open-group-registry.ts';
 import { noGroupError, refusalOf } from './core/refusals.ts';
@@ -196,14 +196,14 @@ export class GroupManager {
   /**
    * A sentence for the user that says whether friends can still get this node's group messages while it is offline,
    * which depends on the groups' keepers. It is part of the node's report on how peers can reach it. `undefined` if no
-   * open group has another person in it, and no closed one has unsent data.
+   * open group has another person in it, and no closed or left one has unsent data.
    */
   get offlineText(): string | undefined {
     const { handles, code } = this.running;
     const closed = [...this.registry.groups].flatMap(([name, { hasUnsent, isHidden }]) =>
       hasUnsent === true && isHidden !== true && !handles.some((handle) => handle.name === name) ? name : [],
     );
-    return closedText(closed) ?? code?.offlineText(...handles);
+    return closedText(closed) ?? (this.running.hasLeftUnsent ? LEFT_TEXT : undefined) ?? code?.offlineText(...handles);
   }
 
   /** The name of the person who has this device, in the first open group that lists it. */

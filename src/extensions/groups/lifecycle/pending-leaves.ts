@@ -47,6 +47,8 @@ export class PendingLeaves {
   readonly #port: PendingLeavesPort;
   /** The groups that this device has left, and that still run in order to deliver its goodbye, by group id. */
   readonly #running = new Map<string, PendingLeave>();
+  /** See {@link isSent}. Set once the group runs. */
+  readonly #sentChecks = new Map<string, () => boolean>();
   /** The groups that the user is joining again, which cannot run twice. */
   readonly #rejoining = new Set<string>();
 
@@ -67,6 +69,11 @@ export class PendingLeaves {
       if (hasPassed(untilMs, confirmedNow(clock)) && !isInUse)
         this.#deleteReturning(id, leaversFolder(topic, files, clock)).catch(() => undefined);
     }
+  }
+
+  /** Whether a member or a reachable keeper has all that this device still offers in a group that it has left. */
+  isSent(id: string): boolean {
+    return this.#sentChecks.get(id)?.() === true;
   }
 
   /** Waits until a member has the goodbye and the data are deleted. `false` if that takes longer than `withinMs`. */
@@ -114,7 +121,10 @@ export class PendingLeaves {
 
   #begin(id: string, leave: SavedPendingLeave): PendingLeave {
     const giveUp = new ReplaySubject<boolean>(1);
-    const forget = (): void => void this.#running.delete(id);
+    const forget = (): void => {
+      this.#running.delete(id);
+      this.#sentChecks.delete(id);
+    };
     // After a failure the entry stays on disk, and the next `resume` tries again.
     const pending = { giveUp, over: this.#run(id, leave, giveUp).then(forget, forget) };
     this.#running.set(id, pending);
@@ -130,6 +140,8 @@ export class PendingLeaves {
     if (hasFiles) files.serve();
     let { untilMs } = leave;
     const isOver = (): boolean => untilMs !== undefined && hasPassed(untilMs, confirmedNow(clock));
+    const isLogSent = (): boolean => !shell.core.unconfirmedData.owesLog || shell.core.keepers.hasAll;
+    this.#sentChecks.set(id, () => isOver() || (isLogSent() && files.areSent));
     let cancel = (): void => undefined;
     const tick = (): void => {
       cancel = clock.after(TICK_MS, tick);

@@ -95,6 +95,13 @@ export class RunningGroups {
     );
   }
 
+  /** Whether a group that this device has left may have data that no member and no keeper has. */
+  get hasLeftUnsent(): boolean {
+    return this.#registry.pendingLeaves.some(
+      ({ group, isGivenUp }) => !isGivenUp && this.#pendingLeaves?.isSent(idOfGroup(group)) !== true,
+    );
+  }
+
   /** The people of all open groups. */
   get people(): readonly Person[] {
     return this.#open.handles.flatMap(({ people }) => people);

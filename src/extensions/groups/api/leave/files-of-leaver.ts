@@ -20,6 +20,7 @@ export class FilesOfLeaver {
   readonly #confirmations: FileConfirmations;
   #neighbours: readonly PeerId[] = [];
   #sent: readonly SentFile[] = [];
+  #atKeepers: KeeperFiles | undefined;
   #uploads: Subscription | undefined;
 
   /** @param topic that of the group at the leave */
@@ -56,6 +57,7 @@ export class FilesOfLeaver {
   serve(): void {
     const shell = this.#shell;
     const keeperFiles = this.#keeperFiles();
+    this.#atKeepers = keeperFiles;
     shell.files = this.#files;
     this.#uploads = shell.updates$.subscribe({
       next: (update) => {
@@ -101,6 +103,12 @@ export class FilesOfLeaver {
   get isNeeded(): boolean {
     const { unconfirmedData } = this.#shell.core;
     return unconfirmedData.hasRecipients && unconfirmedData.files.all.size > 0;
+  }
+
+  /** Whether a member or a reachable keeper has each file. */
+  get areSent(): boolean {
+    const files = this.isNeeded ? [...this.#shell.core.unconfirmedData.files.all.keys()] : [];
+    return files.every((file) => this.#atKeepers?.isKept(file) === true);
   }
 
   async end(isForGood: boolean): Promise<void> {

@@ -11,7 +11,7 @@ export function offlineText(...groups: readonly Pick<Group, 'keepers' | 'people'
   const [first] = best;
   if (shared.length === 0) return undefined;
   if (first === undefined || best.includes(undefined))
-    return 'Your friends only get your messages while somebody who has them is online. A friend who runs hearsay all day could keep them.';
+    return 'Your friends only get your messages while somebody who has them is online. No computer that could keep them is reachable: no relay, and no friend who runs hearsay all day.';
   const late = best.find((keeper) => keeper?.hasAll === false);
   if (late?.isFull)
     return `${computerOf(late)} has no room for everything. Your friends get the rest while you are online.`;
@@ -35,6 +35,8 @@ export function closedText([first, ...more]: readonly string[]): string | undefi
     ? `"${first}" is closed, and not everything in it is sent yet.`
     : `"${first}" and ${more.length} more are closed, and not everything in them is sent yet.`;
 }
+
+export const LEFT_TEXT = 'You have left a group, and not everything that you wrote there is sent yet.';
 
 /** The names of the people who use none of the keepers that have everything. */
 function unreachedIn({ keepers, people }: Pick<Group, 'keepers' | 'people'>): readonly string[] {

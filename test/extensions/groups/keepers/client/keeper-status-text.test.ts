@@ -57,7 +57,7 @@ test.each<[string, readonly Shown[], string | undefined]>([
   [
     'nobody keeps for one group',
     [shared(keeper('Bob')), shared()],
-    'Your friends only get your messages while somebody who has them is online. A friend who runs hearsay all day could keep them.',
+    'Your friends only get your messages while somebody who has them is online. No computer that could keep them is reachable: no relay, and no friend who runs hearsay all day.',
   ],
 ])('%s', (_name, groups, text) => {
   expect(offlineText(...groups)).toBe(text);
