@@ -16,6 +16,7 @@ import { AppView } from './apps/app-view.ts';
 import { AppWriter } from './writing/app-writer.ts';
 import { AttachedApp } from './apps/attached-app.ts';
 import { Audiences } from './apps/audiences.ts';
+import { Inheritances } from './apps/inheritances.ts';
 import { BackupReader } from './backups/backup-reader.ts';
 import { BackupWriter } from './backups/backup-writer.ts';
 import { BodyUploads } from './writing/body-uploads.ts';
@@ -171,6 +172,7 @@ export class Outbox implements HostOutbox {
     const app = new AttachedApp(agent, this.#port);
     app.cursor.restoreBypassed(this.#records.apps.get(app.topic)?.bypassed ?? {});
     app.readsOutbox = (peer) => this.#records.contacts.isReader(peer);
+    app.inheritances = new Inheritances(this.#records, app.topic);
     const shared = {
       records: this.#records,
       audiences: this.#audiences,

@@ -37,6 +37,8 @@ export interface PeoplePort {
 export class PeerTable {
   /** Whether a pal reads this node's outbox, and so finds its own gaps there. */
   readsOutbox: (id: string) => boolean = () => false;
+  /** The body of an Inherited record, if this subscriber must be sent one now. */
+  takeInherited: ((pal: Peer) => Uint8Array | undefined) | undefined;
   readonly #rumors: RumorTable<unknown>;
   readonly #people: PeoplePort;
   /** Peers by column. A pal retains its column while it is offline. */

@@ -21,7 +21,7 @@ export interface ReorderPort {
   /** Logs a Rumor record whose turn has come. @returns `false` if the log has no room now */
   take(from: Peer, record: Uint8Array): boolean;
   /** Whether the peer's outbox may have rumors that this node has yet to read. */
-  hasUnreadOutbox(from: Peer): boolean;
+  hasUnreadOutbox(from: Peer, upTo: Uint8Array | undefined): boolean;
   lacks(id: Uint8Array): boolean;
   /** At least this many rumors of the peer are missing, and its later ones have stopped waiting for them. */
   overtaken(from: Peer, count: number): void;
@@ -33,6 +33,8 @@ interface Gap {
   number: 0 | undefined;
   /** The peer has left these rumors to its outbox, and so reports no loss. */
   isOwed: boolean;
+  /** For rumors that this device inherits, in place of an id: the place in the outbox at which they end. */
+  upTo: Uint8Array | undefined;
 }
 
 interface Queue {
@@ -117,13 +119,14 @@ export class ReorderBuffer {
   }
 
   /** Makes the peer's rumors wait for its outbox, which has earlier ones, up to this id. */
-  openGap(from: Peer, id: Uint8Array, isOwed: boolean): void {
+  openGap(from: Peer, id: Uint8Array, isOwed: boolean, upTo?: Uint8Array): void {
     const open = this.#queues.get(from)?.gap;
-    const gap: Gap = { id, number: undefined, isOwed };
+    const gap: Gap = { id, number: undefined, isOwed, upTo };
     if (open !== undefined) {
       open.id = id;
       open.isOwed ||= isOwed;
-    } else if (this.#port.hasUnreadOutbox(from)) {
+      open.upTo = upTo;
+    } else if (this.#port.hasUnreadOutbox(from, upTo)) {
       from.receiving.wait(gap);
       this.#queueOf(from).gap = gap;
     } else this.#reportIfUnfilled(from, gap);
@@ -175,7 +178,7 @@ export class ReorderBuffer {
   advance(nowMs: number): number {
     if (this.#queues.size === 0) return Infinity;
     for (const [from, queue] of this.#queues) {
-      if (queue.gap !== undefined && !this.#port.hasUnreadOutbox(from)) {
+      if (queue.gap !== undefined && !this.#port.hasUnreadOutbox(from, queue.gap.upTo)) {
         this.#reportIfUnfilled(from, queue.gap);
         closeGap(queue);
       }

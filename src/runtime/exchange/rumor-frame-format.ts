@@ -31,6 +31,8 @@ export const ACK = 5;
 export const READERS = 8;
 /** Record kind: ends a {@link READERS}. */
 export const ANY_READERS = 9;
+/** Record kind: the next records follow the sender's outbox up to the envelope with this serial, in 8 bytes. */
+export const INHERITED = 10;
 /** An Ack leaves as soon as it covers this many records. Otherwise it piggybacks, or leaves after `ACK_DELAY_MS`. */
 export const ACK_AT = 256;
 export const ACK_DELAY_MS = 1_000;
@@ -52,6 +54,8 @@ export const LENGTH_AT = 4;
 export const ID_AT = 8;
 export const HEAD_BYTES = 24;
 const COUNT_BYTES = 8;
+/** No rumor has this id. */
+export const NO_ID: Uint8Array = new Uint8Array(HALF_ID_BYTES);
 
 /**
  * The bound on a frame, unless one record is larger. Above 32 KiB the transport fragments, which costs the receiver.

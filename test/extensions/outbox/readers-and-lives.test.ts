@@ -1,6 +1,7 @@
 /** Who gets a message when people have several devices or an `onWatch`, and for how long it waits. */
 import { describe, expect, test } from '@jest/globals';
 import { defineMarks, refuse, type Agent, type PeerId } from '../../../src/index.ts';
+import { ORDER_WAIT_MS } from '../../../src/runtime/exchange/reorder-buffer.ts';
 import { Correspondents } from '../items/correspondents.ts';
 import { schemas, type Lender, type Setup } from '../items/lenders.ts';
 import { envelopesOf } from './circle.ts';
@@ -153,6 +154,78 @@ test("both of her devices get a guest's first line over links, too", async () =>
   await town.stop(cat, laptop);
   for (const other of [laptop, cat]) await town.pair(other, phone);
   expect([town.heard(laptop), town.heard(phone)]).toEqual([['Hi'], ['Hi']]);
+});
+
+describe("a friend's new device that has a link at once", () => {
+  /** Bob's first line waits in his outbox for Cat's laptop. */
+  async function meeting(hasOutbox = true) {
+    const { town, setup } = await Talkers.open('outboxes');
+    const [bob, laptop] = await town.line(['Bob', 'laptop'], setup);
+    await town.settle();
+    await town.stop(laptop);
+    await say(bob, 'first');
+    await town.settle();
+    await town.stop(bob);
+    await town.start(laptop);
+    if (!hasOutbox) laptop.setup = { ...setup, node: { keepers: [town.relay.url] } };
+    const phone = await town.secondDevice(laptop, 'phone');
+    await town.stop(phone);
+    const missed = () => phone.events.filter(({ name }) => name === 'missed').map(({ value }) => value);
+    /** Bob writes as soon as he knows the phone. */
+    const meet = async (text: string): Promise<void> => {
+      await town.start(bob);
+      await say(bob, text);
+      await town.start(phone);
+      await town.pass(20_000);
+    };
+    return { town, bob, phone, missed, meet };
+  }
+
+  test('gets the lines that it inherits before those of the link', async () => {
+    const { town, phone, missed, meet } = await meeting();
+    await meet('second');
+    expect([town.heard(phone), missed()]).toEqual([['first', 'second'], []]);
+  });
+
+  test('waits for a relay that is down, also across restarts of both', async () => {
+    const { town, bob, phone, missed, meet } = await meeting();
+    await town.relay.stop();
+    await meet('second');
+    await town.stop(bob, phone);
+    await meet('third');
+    expect(town.heard(phone)).toEqual([]);
+    await town.relay.start();
+    await town.pass(30_000);
+    expect([town.heard(phone), missed()]).toEqual([['first', 'second', 'third'], []]);
+  });
+
+  test('waits for that relay only a minute and only once, and says so', async () => {
+    const { town, bob, phone, missed, meet } = await meeting();
+    await town.relay.stop();
+    await meet('second');
+    await town.pass(ORDER_WAIT_MS);
+    expect([town.heard(phone), missed()]).toEqual([['second'], ['overtaken']]);
+    await town.stop(bob, phone);
+    await meet('third');
+    expect(town.heard(phone)).toEqual(['second', 'third']);
+    await town.relay.start();
+    await town.pass(120_000);
+    expect([town.heard(phone), missed()]).toEqual([['second', 'third', 'first'], ['overtaken']]);
+  });
+
+  test('does not wait for envelopes that it has read', async () => {
+    const { town, bob, phone, missed, meet } = await meeting();
+    for (const one of [bob, phone]) await town.visit(one);
+    await town.relay.stop();
+    await meet('second');
+    expect([town.heard(phone), missed()]).toEqual([['first', 'second'], []]);
+  });
+
+  test('does not wait if it has no outbox', async () => {
+    const { town, phone, missed, meet } = await meeting(false);
+    await meet('second');
+    expect([town.heard(phone), missed()]).toEqual([['second'], []]);
+  });
 });
 
 describe('`onWatch`', () => {

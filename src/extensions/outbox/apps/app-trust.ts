@@ -9,6 +9,7 @@ import { encodeEntries, entriesIn, type Entry } from '../format/entries.ts';
 import { contextOf } from '../format/outbox-keys.ts';
 import type { AppRecord, OutboxRecords } from '../saved/outbox-records.ts';
 import type { Audiences } from './audiences.ts';
+import { endInheritances } from './inheritances.ts';
 
 interface App {
   readonly topic: string;
@@ -31,6 +32,7 @@ export function applyTrust(app: App, nowMs: number): ReadonlySet<PeerId> {
   records.chain(contextOf('rumors', topic)).bar((pal) => admitted.has(pal));
   records.chain(contextOf('pokes', topic)).bar((peer) => !audiences.isRemoved(peer));
   leaveOnlyHeads(app, nowMs);
+  endInheritances(records, topic, (device) => !admitted.has(device));
   const isAdmitted = (pal: string): boolean => admitted.has(pal as PeerId);
   if ([...record.greeted, ...Object.keys(record.asked)].every(isAdmitted)) return admitted;
   record.greeted = record.greeted.filter(isAdmitted);
@@ -41,7 +43,11 @@ export function applyTrust(app: App, nowMs: number): ReadonlySet<PeerId> {
 }
 
 /** A message is for a person, so a friend's further device reads the envelopes for that friend's earlier ones. */
-function handOverRumors({ topic, records, audiences }: App, admitted: ReadonlySet<PeerId>, nowMs: number): void {
+function handOverRumors(
+  { topic, record, records, audiences }: App,
+  admitted: ReadonlySet<PeerId>,
+  nowMs: number,
+): void {
   const chain = records.chain(contextOf('rumors', topic));
   const newcomers = [...admitted].filter((device) => !chain.hasHad(device) && !audiences.isOwn(device));
   const readers = newcomers.length === 0 ? [] : chain.head.readers.map(([id]) => id);
@@ -56,8 +62,11 @@ function handOverRumors({ topic, records, audiences }: App, admitted: ReadonlySe
       if (entries.some(({ type }) => type === 'greeted' || type === 'bundle')) continue;
       chain.addReader(envelope, device, Math.max(1, rumorsIn(entries)));
     }
+    if (!chain.hasHad(device)) continue;
     // If the device has passed them already, the gap makes it read them again.
-    if (chain.hasHad(device)) revealGap(chain, [device], nowMs);
+    revealGap(chain, [device], nowMs);
+    record.inherited = { ...record.inherited, [device]: chain.head.serial };
+    records.appChanged(topic);
   }
 }
 

@@ -5,6 +5,7 @@ import type { AppOutbox, OutboxFlags } from '../../../runtime/host/rumors/app-ou
 import type { AppWriter } from '../writing/app-writer.ts';
 import { halfOf, type AttachedApp } from './attached-app.ts';
 import type { Audiences } from './audiences.ts';
+import { serialIn } from './inheritances.ts';
 import type { BackupWriter } from '../backups/backup-writer.ts';
 import type { BodyUploads } from '../writing/body-uploads.ts';
 import type { OwnEnvelope, OwnChain } from '../core/own-chain.ts';
@@ -108,10 +109,11 @@ export class AppView implements AppOutbox {
     return this.#port.records.contacts.relaysOf(pal).length > 0 && this.#mayUpload;
   }
 
-  hasUnread(pal: PeerId): boolean {
+  hasUnread(pal: PeerId, upTo?: Uint8Array): boolean {
     const { records, reader } = this.#port;
-    if (records.contacts.of(pal).secret === undefined) return false;
     const position = records.writers.get(pal)?.positions[contextOf('rumors', this.#app.topic)];
+    if (upTo !== undefined) return (position?.serial ?? 0) < serialIn(upTo) || position?.held !== undefined;
+    if (records.contacts.of(pal).secret === undefined) return false;
     return !this.#isServed || reader.isBusyFor(this.#app) || reader.hasFailed || position?.held !== undefined;
   }
 

@@ -47,7 +47,6 @@ export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
     if (
       !hadAt ||
       kind === 'item' ||
-      (kind === 'line' && reader.bornAt > claim.message.tick) ||
       waitsForApp(ledger, reader, claim.message) ||
       lacksAnswer(ledger, sender, reader, claim.since) ||
       !sender.policies(claim.since.tick).every(({ friends }) => friends.includes(reader))

@@ -127,8 +127,7 @@ function overtaker(reader: Phone, message: Message, src: Phone): Message | undef
     message.mark === 'line' || (message.mark === 'extra-line' && hasWaited(message) && !hasWaited(other));
   // A timer takes its place in the queue when it is due, and the model numbers its line only once the handler runs.
   const mayBeEarlier = (other: Message): boolean => other.isTimed !== undefined && message.isTimed === undefined;
-  // Lines from before a device existed are its history, which links do not wait for.
-  if (mayHaveNewPlace || (reader.backedUpAt === undefined && reader.bornAt > message.tick)) return undefined;
+  if (mayHaveNewPlace) return undefined;
   for (const [other, from] of reader.handled)
     if (
       from === src &&
