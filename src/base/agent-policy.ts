@@ -16,6 +16,8 @@ export interface Trust {
   listed?(list: 'targets' | 'leeches' | 'blocked' | 'forgotten'): readonly PeerId[] | undefined;
   /** @internal Whether the user or a friend has removed this device of theirs. */
   isRemoved?(peer: PeerId): boolean;
+  /** @internal The user's devices that this one has removed with `revoke`, once for each such call. */
+  revoked?(): readonly PeerId[];
   /** @internal Whether the user has removed this very device, and nobody has added it since. */
   isCutOff?(): boolean;
   /** @internal The present devices of the friend who has removed this one. */

@@ -216,6 +216,10 @@ export class NodeExtensions implements ExtensionsPart {
     return this.me?.isRemoved(peer) === true;
   }
 
+  revoked(): readonly PeerId[] {
+    return this.me?.revoked() ?? [];
+  }
+
   get isUnconfirmed(): boolean {
     return this.me?.isUnconfirmed === true;
   }

@@ -168,6 +168,7 @@ export class ItemBridge implements ItemHooks {
     if (change === 'part') {
       core.recovery.reportOrphans(core.context.entries.keys());
       core.recovery.resendOfRemoved();
+      core.rotation.review();
     }
     // At a start the lists fill one by one, and an addition can only admit.
     this.#review(peer, change === 'meet' || change === 'near');

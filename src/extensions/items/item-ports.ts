@@ -36,6 +36,7 @@ export function peersPort(core: Core, { our, trust }: Bowl, lists: PeerLists): P
     isKnownBlocked: (peer) => isBlocked(peer) && trust?.listed?.('targets') !== undefined,
     isOwn,
     wasOwn: (peer) => trust?.isRemoved?.(peer) === true && trust.successorsOf?.(peer) === undefined,
+    revoked: () => trust?.revoked?.() ?? [],
     isUnaware: (peer) => trust?.isUnaware?.(peer, core.config) === true,
     personOf: (peer) => personOf(peer, people),
     heirsOf: (peer) => trust?.successorsOf?.(peer) ?? [],

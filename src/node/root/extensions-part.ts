@@ -99,7 +99,7 @@ export interface AppStart extends Pick<CorePort, 'identity' | 'clock'> {
 export interface ExtensionsPart
   extends
     Required<Pick<PeopleLookup, 'devicesOf' | 'furtherDevicesOf' | 'isOurs' | 'isOursInGroup' | 'nameOf'>>,
-    Required<Pick<Trust, 'isRemoved' | 'personOf' | 'choicesOf' | 'warnings' | 'successorsOf'>>,
+    Required<Pick<Trust, 'isRemoved' | 'revoked' | 'personOf' | 'choicesOf' | 'warnings' | 'successorsOf'>>,
     Required<Pick<PalsAgentOptions, 'verdict'>> {
   /** The friends' gestures to the user's other devices. */
   readonly gestures:

@@ -86,6 +86,7 @@ function withoutExtensions(core: CorePort): NoExtensions {
     isOursInGroup: () => false,
     nameOf: nothing,
     isRemoved: () => false,
+    revoked: () => [],
     successorsOf: nothing,
     personOf: (peer) => (peer === identity.id ? peer : undefined),
     choicesOf: nothing,

@@ -21,6 +21,7 @@ export function nodeTrust({ known, host, part }: NodeTrustPort): Trust {
     ...trustOf(peek, known, () => host().agent(PALS)?.runner.savedStamp),
     listed: (list) => palsView(peek)(`/${list}`),
     isRemoved: (peer) => part().isRemoved(peer),
+    revoked: () => part().revoked(),
     isCutOff: () => part().isCutOff === true,
     isUnconfirmed: () => part().isUnconfirmed === true,
     // Nobody is presumed while the pals agent is not running.

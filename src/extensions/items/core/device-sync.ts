@@ -47,7 +47,9 @@ export class DeviceSync {
   share(type: SharedRecord['type'], address: string, from?: PeerId): void {
     const { peers, setup } = this.#context;
     const devices = peers.devicesOf(setup.our).filter((device) => device !== from);
-    if (devices.length > 0) this.#send(devices, this.recordAt(type, address), `${type} ${address}`);
+    const records = devices.length === 0 ? [] : this.recordAt(type, address);
+    const readers = devices.filter((device) => records.every((record) => this.#isFor(record, device)));
+    this.#send(readers, records, `${type} ${address}`);
   }
 
   /** Sends all records to a device that has not had them, in pages: each follows once the one before has left. */
@@ -74,7 +76,7 @@ export class DeviceSync {
   #sendPage(peer: PeerId, after: string, maxBatches: number): void {
     let count = 0;
     let pagedTo: string | undefined;
-    for (const batch of batchesOf(this.#recordsAfter(after))) {
+    for (const batch of batchesOf(this.#recordsAfter(after).filter((record) => this.#isFor(record, peer)))) {
       const last = batch.at(-1);
       count += 1;
       pagedTo = count === maxBatches && last !== undefined ? positionOf(last) : undefined;
@@ -82,6 +84,12 @@ export class DeviceSync {
       if (pagedTo !== undefined) break;
     }
     this.#context.standings.patch(peer, { isSynced: true, pagedTo });
+  }
+
+  /** A new key can come ahead of the news of a removal. After that news, a device of the user was linked again. */
+  #isFor(record: SharedRecord, device: PeerId): boolean {
+    const isKeptFrom = record.type === 'secret' && record.moved?.notFor.includes(device) === true;
+    return !isKeptFrom || this.#context.revoked.has(device);
   }
 
   /** A record that changes behind the position reaches the device through {@link share}. */
@@ -125,6 +133,7 @@ export class DeviceSync {
       hops: lowestLimit([secret.hops, known.hops]),
       audience: known.audience ?? secret.audience,
       limit: latestLimit([known, secret]),
+      moved: known.moved ?? secret.moved,
     };
     const isSame = Object.entries(merged).every(([field, value]) => known[field as keyof Secret] === value);
     if (secrets.has(address) && isSame && labels.length === known.labels.length) return false;

@@ -43,6 +43,8 @@ export interface PeersPort {
   isOwn(peer: PeerId | undefined): boolean;
   /** Whether the user has removed this device of theirs. */
   wasOwn?(peer: PeerId): boolean;
+  /** See `Trust.revoked`. */
+  revoked?(): readonly PeerId[];
   /** See `Trust.isUnaware`. */
   isUnaware?(peer: PeerId): boolean;
   personOf(peer: PeerId): PeerId;
@@ -125,6 +127,8 @@ export class ItemContext {
   readonly standings: Table<Standing>;
   readonly inheritances: Table<Inheritance>;
   readonly restores: Table<Restore>;
+  /** By revoked device whose removal this one has heard of: how often this one has moved the items for it. */
+  readonly revoked: Table<number>;
   /** This restored device has yet to read the records that are newer than its backup. */
   isRecovering: boolean;
   /** Wall clock of the current event, ms since 1970. */
@@ -159,6 +163,7 @@ export class ItemContext {
     this.standings = new Table<Standing>('standing', saved, untilOf);
     this.inheritances = new Table<Inheritance>('inherited', saved, untilOf);
     this.restores = new Table('restore', saved);
+    this.revoked = new Table('revoked', saved);
     this.isRecovering = setup.restore !== undefined && this.restores.get(setup.our)?.isDone !== true;
   }
 
@@ -296,7 +301,8 @@ export class ItemContext {
   get #tables(): readonly Pick<Table<unknown>, 'nextDueMs' | 'takeChanges'>[] {
     const { entries, bodies, secrets, retractions, notices, standings } = this;
     const ofReplies = [this.threads, this.letters, this.expiredLetters, this.silences, this.routes];
-    return [entries, bodies, secrets, retractions, ...ofReplies, notices, standings, this.inheritances, this.restores];
+    const ofDevices = [this.inheritances, this.restores, this.revoked];
+    return [entries, bodies, secrets, retractions, ...ofReplies, notices, standings, ...ofDevices];
   }
 }
 

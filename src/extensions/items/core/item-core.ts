@@ -20,6 +20,7 @@ import { Conversations } from './conversations.ts';
 import { DeviceSync } from './device-sync.ts';
 import { ItemContext, SKEW_MS, type ItemSetup } from './item-context.ts';
 import { ItemStore, type Arrival, type Candidate } from './item-store.ts';
+import { KeyRotation } from './key-rotation.ts';
 import { Narrowing } from './narrowing.ts';
 import { PeerOffers } from './peer-offers.ts';
 import { OwnItems } from './own-items.ts';
@@ -44,6 +45,7 @@ export class ItemCore {
   readonly offers: PeerOffers;
   readonly backupFeed: BackupFeed;
   readonly recovery: Recovery;
+  readonly rotation: KeyRotation;
   readonly #narrowing: Narrowing;
   readonly #routes: ReplyRoutes;
   readonly #spareWays: SpareWays;
@@ -67,6 +69,7 @@ export class ItemCore {
     this.own = new OwnItems(context, { audience, offers, store: this.store, sync });
     this.offers = offers;
     this.#narrowing = new Narrowing(context, audience, offers, this.store, sync);
+    this.rotation = new KeyRotation(context, { audience, offers, own: this.own, store: this.store, sync });
     this.#routes = routes;
     this.#spareWays = new SpareWays(context, offers);
     this.#sync = sync;
@@ -173,8 +176,9 @@ export class ItemCore {
     this.#routes.repeatFor(device);
   }
 
-  /** Applies the present labels, `tell` and `hops` to the user's items. */
+  /** Applies the present labels, `tell`, `hops` and revoked devices to the user's items. */
   reviewOwn(): void {
+    this.rotation.review();
     const admitted = this.context.peers.admitted();
     const blockedTo = this.audience.lastBlockedEpoch;
     for (const [address] of this.context.secrets.all()) {
@@ -278,6 +282,7 @@ export class ItemCore {
       if (record.type === 'sealed' && this.context.peers.wasOwn?.(record.via) === true) hasOrphan = true;
       if (record.type !== 'secret') continue;
       items.push(record.address);
+      this.rotation.received(record.address);
       this.own.merge(record.address);
       this.#narrowing.claim(record.address);
       this.offers.offerWithinLabels(record.address);

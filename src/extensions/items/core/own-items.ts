@@ -54,7 +54,7 @@ interface Parts {
   readonly sync: DeviceSync;
 }
 
-const SEED_BYTES = 32;
+export const SEED_BYTES = 32;
 
 export class OwnItems {
   readonly #context: ItemContext;
@@ -72,20 +72,20 @@ export class OwnItems {
 
   /** The bytes of the stored versions that a publication under this key replaces. */
   bytesOf(name: Pick<Secret, 'mark' | 'key'>): number {
-    return this.#owned(name).reduce((sum, [address]) => sum + (this.#context.bodies.get(address)?.length ?? 0), 0);
+    return this.named(name).reduce((sum, [address]) => sum + (this.#context.bodies.get(address)?.length ?? 0), 0);
   }
 
   /** Replaces devices in `to` by their people. An edit that repeats the stored audience must keep its address. */
   withPeople(draft: Draft): Draft {
     const { audience } = draft;
-    if (audience?.to === undefined || this.#owned(draft).some((one) => !this.#isForOthers(one, draft))) return draft;
+    if (audience?.to === undefined || this.named(draft).some((one) => !this.#isForOthers(one, draft))) return draft;
     return { ...draft, audience: byPerson(audience, this.#context.peers) };
   }
 
   /** A person whom the draft names, and who is no friend. An edit may go on naming a former friend. */
   strangerIn(draft: Draft): PeerId | undefined {
     const { peers } = this.#context;
-    const named = this.#owned(draft).flatMap(([, { audience }]) => peopleIn(audience));
+    const named = this.named(draft).flatMap(([, { audience }]) => peopleIn(audience));
     const isFriend = (person: PeerId): boolean =>
       peers.isOwn(person) || peers.devicesOf(person).some((device) => peers.isFriendsDevice(device, person));
     return peopleIn(draft.audience).find((person) => !named.includes(person) && !isFriend(person));
@@ -93,7 +93,7 @@ export class OwnItems {
 
   /** A bound that another device may have set, and that the draft would lose, since its record is not here yet. */
   boundAtRisk(draft: Draft): ReturnType<typeof missingBound> {
-    const [before] = this.#owned(draft);
+    const [before] = this.named(draft);
     if (before === undefined || this.#isForOthers(before, draft)) return undefined;
     const bound = missingBound(this.#context, ...before);
     return bound === 'hops' && draft.hops !== undefined ? undefined : bound;
@@ -104,7 +104,7 @@ export class OwnItems {
     const { setup, gossip, peers, isDiscreet } = this.#context;
     const { audience, offers, store } = this.#parts;
     const { mark, key, payload } = draft;
-    const [before] = this.#owned(draft);
+    const [before] = this.named(draft);
     const edits = this.#editOf(before);
     const [address, secret] = this.#advance(draft, bury);
     const { seed, labels, version: number, until } = secret;
@@ -153,7 +153,7 @@ export class OwnItems {
   /** @returns whether the user had such an item */
   withdraw(name: Pick<Secret, 'mark' | 'key'>, flood: Flood): boolean {
     const { restores, setup, isRecovering } = this.#context;
-    const owned = this.#owned(name);
+    const owned = this.named(name);
     for (const one of owned) this.#withdraw(one, flood);
     if (isRecovering) {
       const restore = restores.get(setup.our);
@@ -171,15 +171,27 @@ export class OwnItems {
     this.#bury(signHead(setup.scope, secret.seed, FINAL, secret.until));
   }
 
-  #withdraw([address, { seed, labels, until, hops, limit }]: Owned, flood: Flood): void {
+  /** Ends an address for good without a proxy, as when its item has moved. */
+  end(address: string): void {
+    const secret = this.#context.secrets.get(address);
+    if (secret !== undefined && secret.version !== FINAL) this.#end([address, secret]);
+  }
+
+  #withdraw(owned: Owned, flood: Flood): void {
+    const [address, { moved }] = owned;
+    this.#end(owned, flood);
+    for (const one of [address, ...(moved?.from ?? [])]) this.#context.entries.patch(one, { isWithdrawnHere: true });
+  }
+
+  #end([address, { seed, labels, until, hops, limit }]: Owned, flood?: Flood): void {
     const { setup, gossip, isDiscreet } = this.#context;
     // Another device may have published a version that this one has not seen.
     const latestMs = this.#context.coarseNowMs(setup.ttlMs, Math.ceil) + setup.ttlMs;
     const head = signHead(setup.scope, seed, FINAL, Math.max(until, latestMs));
     // An item with one hop took no proxy, so its tombstone has nothing to hide.
     const isPassed = isDiscreet && this.mayFlood(labels) && hops !== 1 && limit?.hops !== 1;
-    const rumor = isPassed ? gossip.encode(TOMBSTONE_RUMOR, head.bytes) : undefined;
-    if (rumor !== undefined) flood(rumor, address, undefined);
+    const rumor = isPassed && flood ? gossip.encode(TOMBSTONE_RUMOR, head.bytes) : undefined;
+    if (rumor !== undefined) flood?.(rumor, address, undefined);
     this.#bury(head, rumor);
   }
 
@@ -191,7 +203,7 @@ export class OwnItems {
     const { secrets, setup } = this.#context;
     const secret = secrets.get(address);
     if (secret === undefined) return;
-    const [newest, ...others] = this.#owned(secret).filter(([one]) => this.#versionAt(one) > 0);
+    const [newest, ...others] = this.named(secret).filter(([one]) => this.#versionAt(one) > 0);
     if (newest === undefined) return;
     for (const [other, { seed, until }] of others)
       this.#bury(signHead(setup.scope, seed, Math.max(this.#versionAt(newest[0]), this.#versionAt(other) + 1), until));
@@ -213,7 +225,7 @@ export class OwnItems {
     const { secrets, setup } = this.#context;
     const { mark, key, ttlMs, hops } = draft;
     const nowMs = this.#context.coarseNowMs(ttlMs);
-    const all = this.#owned(draft);
+    const all = this.named(draft);
     const version = Math.max(nowMs, ...all.map(([, secret]) => secret.version + 1));
     // An address has one audience, so that no device merges two, and new readers cannot link it to earlier replies.
     const fitting = all.filter((one) => !this.#isForOthers(one, draft) && !this.#isUnseen(one));
@@ -233,6 +245,7 @@ export class OwnItems {
       audience,
       limit: hops === undefined ? latestLimit(before) : { hops, version },
       until: Math.max(nowMs + ttlMs, before[0]?.until ?? 0),
+      moved: before[0]?.moved,
     };
     secrets.set(address, secret);
     this.#parts.sync.share('secret', address);
@@ -284,7 +297,7 @@ export class OwnItems {
   }
 
   /** The user's items with this mark and key, newest first. */
-  #owned(name: Pick<Secret, 'mark' | 'key'>): readonly Owned[] {
+  named(name: Pick<Secret, 'mark' | 'key'>): readonly Owned[] {
     const owned = this.#named.keysOf(nameOf(name)).flatMap((address): Owned[] => {
       const secret = this.#context.secrets.get(address);
       return secret === undefined ? [] : [[address, secret]];

@@ -45,6 +45,8 @@ export interface Entry {
   readonly signers?: readonly PeerId[] | undefined;
   /** The app has removed the item from this node. */
   readonly isRemoved?: boolean | undefined;
+  /** The user has withdrawn the item on this device. A final head alone may be that of a move, or a thief's. */
+  readonly isWithdrawnHere?: boolean | undefined;
 }
 
 /** The outcome of `incoming` for a version or a reply. */
@@ -96,6 +98,8 @@ export interface Secret {
   readonly hops?: number | undefined;
   /** The latest hop limit that was given to `publish`, and the version that got it. */
   readonly limit?: { readonly hops: number; readonly version: number } | undefined;
+  /** Set if the item has moved to this key: its former addresses, and the revoked devices that must not get it. */
+  readonly moved?: { readonly from: readonly string[]; readonly notFor: readonly PeerId[] } | undefined;
   readonly until: number;
 }
 

@@ -52,7 +52,7 @@ function parseRecord(fields: Fields): SharedRecord | undefined {
 }
 
 function parseSecret(
-  { seed, mark, key, version, recorded, labels, hops, audience: given, limit }: Fields,
+  { seed, mark, key, version, recorded, labels, hops, audience: given, limit, moved }: Fields,
   address: string,
   until: number,
 ): SharedRecord | undefined {
@@ -62,7 +62,13 @@ function parseSecret(
   if (recorded !== undefined && !isCount(recorded)) return undefined;
   const audience = parseAudience(given);
   if ((given !== undefined && audience === undefined) || (limit !== undefined && !isLimit(limit))) return undefined;
-  return { type: 'secret', address, seed, mark, key, version, recorded, labels, hops, audience, limit, until };
+  if (moved !== undefined && !isMove(moved)) return undefined;
+  return { type: 'secret', address, seed, mark, key, version, recorded, labels, hops, audience, limit, moved, until };
+}
+
+function isMove(value: unknown): value is NonNullable<Secret['moved']> {
+  const { from, notFor } = Object(value) as Fields;
+  return Array.isArray(from) && from.every(isRumorId) && Array.isArray(notFor) && notFor.every(isPeerId);
 }
 
 function isLimit(value: unknown): value is NonNullable<Secret['limit']> {
