@@ -68,3 +68,44 @@ test('her lines wait for months at a relay, and for a friend, on the previous re
   await village.visit(bob);
   expect([bob.heard, bob.losses]).toEqual([['short', 'long'], []]);
 });
+
+test.each(BOTH_ROLES)(
+  "a friend's new phone gets the lines of the outbox and of the link, if their author runs %s",
+  async (_, author, reader) => {
+    const network = new MixedNetwork();
+    await network.relay(previous);
+    const options = { outbox: true, keepers: ['memory://relay'] };
+    const [bob, laptop] = [await network.device(author, 'Bob', options), await network.device(reader, 'Cat', options)];
+    await network.befriend(bob, laptop);
+    const [atBob] = [await chatOf(bob), await chatOf(laptop)];
+    await network.settle();
+    await laptop.stop();
+    await network.settle(atBob.say('first'));
+    await chatOf(await laptop.start());
+    const link = await network.until(laptop.node.me.link({ confirm: () => true }));
+    const onPhone = await chatOf(await network.device(reader, 'phone', { ...options, link }));
+    await network.settle();
+    await network.settle(atBob.say('second'));
+    // The previous release hands no envelopes over.
+    expect(onPhone.got).toEqual(author === today ? ['first', 'second'] : ['second']);
+  },
+);
+
+test('a friend and a device on the previous release follow her item to its new key', async () => {
+  const network = new MixedNetwork();
+  const [ann, bob] = [await network.device(today, 'Ann'), await network.device(previous, 'Bob')];
+  await network.befriend(ann, bob);
+  const linked = async (name: string) =>
+    network.device(previous, name, { link: await network.until(ann.node.me.link({ confirm: () => true })) });
+  const [phone, tablet] = [await linked('phone'), await linked('tablet')];
+  const [atAnn, atBob, onTablet] = [await chatOf(ann), await chatOf(bob), await chatOf(tablet)];
+  await chatOf(phone);
+  await network.settle(atAnn.offer('tent'));
+  const addresses = () => atBob.app.items('offer').map(({ address }) => address);
+  const before = addresses();
+  await phone.stop();
+  await network.settle(ann.node.me.remove(phone.id, { revoke: true }));
+  expect(addresses()).toEqual([expect.not.stringMatching(before[0]!)]);
+  await network.settle(onTablet.app.withdraw('offer', 'tent'));
+  expect([atAnn.offers(), atBob.offers()]).toEqual([{}, {}]);
+});
