@@ -57,7 +57,7 @@ test('a moved item keeps its expiry, its hops and its open conversation, and its
   await remove();
   await town.settle();
   expect(cat.item('drill').address).not.toBe(before.address);
-  expect([cat.item('drill').expires, cat.shown, dan.shown]).toEqual([before.expires, ['drill'], []]);
+  expect([cat.item('drill').expiresAt, cat.shown, dan.shown]).toEqual([before.expiresAt, ['drill'], []]);
   await ann.app.reply(ann.app.replies()[0]!.address, 'answer', 'Yes');
   await town.settle();
   await cat.app.reply(cat.item('drill').address, 'answer', 'When?');

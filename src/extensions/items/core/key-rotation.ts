@@ -13,7 +13,7 @@ import type { ItemContext } from './item-context.ts';
 import type { ItemStore } from './item-store.ts';
 import { SEED_BYTES, type OwnItems } from './own-items.ts';
 import type { PeerOffers } from './peer-offers.ts';
-import type { Secret } from './records.ts';
+import type { Current, Secret } from './records.ts';
 
 interface Parts {
   readonly audience: Audience;
@@ -71,17 +71,22 @@ export class KeyRotation {
       if (!revoked.has(device) && peers.wasOwn?.(device)) revoked.set(device, 0);
   }
 
-  /** Leaves an item as it is if another device knows more about it, or under `pass`, where a move names the author. */
+  /** An item stays as it is if another device knows more about it, or under `pass`, where a move names the author. */
+  #mayMove(address: string, secret: Secret, { version, isUnread }: Current): boolean {
+    const context = this.#context;
+    if (context.isDiscreet || isUnread === true || secret.version > version) return false;
+    const isNewest = this.#parts.own.named(secret).every(([, other]) => recordedOf(other) <= version);
+    return isNewest && missingBound(context, address, secret) === undefined;
+  }
+
   #move(former: string, devices: readonly PeerId[]): void {
     const context = this.#context;
     const { entries, secrets, bodies, inheritances, gossip, setup } = context;
     const { audience, offers, own, store, sync } = this.#parts;
     const [secret, entry, body] = [secrets.get(former), entries.get(former), bodies.get(former)];
     const [current, content] = [entry?.current, body && gossip.versionIn(body)];
-    if (!secret || !entry || !current || !content || context.isDiscreet || current.isUnread === true) return;
-    if (secret.version > current.version || missingBound(context, former, secret) !== undefined) return;
+    if (!secret || !entry || !current || !content || !this.#mayMove(former, secret, current)) return;
     const owned = own.named(secret);
-    if (owned.some(([, other]) => recordedOf(other) > current.version)) return;
 
     const { mark, key, until, moved: before } = secret;
     const seed = setup.draw(SEED_BYTES);

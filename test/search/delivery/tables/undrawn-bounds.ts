@@ -245,6 +245,9 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'tree-follower MAX_REFUSALS',
     'version-replay MAX_LEFT_OUT',
   ],
+  'It is reached only by an item that outlives 16 revoked devices. The search revokes none.': [
+    'key-rotation MAX_REMEMBERED_MOVES',
+  ],
   'It can drop a copy for gossipsub under `waitMs`, with `Dropped`. The search runs no libp2p.': ['bridge MAX_WAITING'],
   'Further actions wait in their tab. The search runs no tabs.': ['action-forwarder MAX_UNANSWERED'],
   'It can drop unsaved work that a closed tab has left. The search runs no tabs.': [
