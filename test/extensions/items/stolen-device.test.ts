@@ -168,3 +168,15 @@ test('without `revoke`, a withdrawal on the lost device counts, although the rem
   await meet(bob);
   expect([ann.shown, bob.shown, cat.shown]).toEqual([[], [], []]);
 });
+
+test('a handler can await a removal with `revoke`', async () => {
+  const { town, ann, bob, phone, meet } = await theft();
+  const { address } = bob.item('drill');
+  const onPoke = async (): Promise<undefined> => void (await ann.node.me.remove(phone.node.id, { revoke: true }));
+  await town.stop(ann);
+  ann.setup = { agent: { onPoke } };
+  await meet(ann);
+  await town.until(ann.app.poke('stolen', null));
+  await town.settle();
+  expect(bob.item('drill').address).not.toBe(address);
+});
