@@ -22,7 +22,7 @@ export interface Trust {
   successorsOf?(peer: PeerId): readonly PeerId[] | undefined;
   /** @internal Set on a device from a backup. */
   restore?(): RestoreKind | undefined;
-  /** @internal Whether this trust may be as old as a backup. The user's apps that gossip are then offline. */
+  /** @internal Whether this trust may be as old as a backup. The user's apps are then offline. */
   isUnconfirmed?(): boolean;
   /** @internal When the user last unblocked this device, or else anybody, in ms. It rises with each unblock. */
   unblocked?(peer?: PeerId): number | undefined;

@@ -253,11 +253,20 @@ export class NodeExtensions implements ExtensionsPart {
     const port = { ...ofNode, host: this.core.host };
     const inGroup = async (group: unknown): Promise<App> =>
       (await loadInGroup()).runInGroup(port, name, agent, events, group);
-    const start = options !== undefined && 'in' in options ? () => inGroup(options.in) : amongFriends;
+    const outsideGroups = agent.onRumor === undefined ? () => this.#runPlain(name, amongFriends) : amongFriends;
+    const start = options !== undefined && 'in' in options ? () => inGroup(options.in) : outsideGroups;
     const layered = (traitsOf(agent).wrapped as LayeredWrappedObject | undefined)?.layered;
     if (layered === undefined) return start();
     const layeredPort = { ...port, our: port.identity.id, random: secureRandom, finishers: this.#finishers, events };
     return new LayeredApp(layered, layeredPort).run(name, start as () => Promise<GossipApp>);
+  }
+
+  /** No wrapper tells an agent without gossip why a restored device keeps it offline. */
+  async #runPlain(name: string, start: () => Promise<App>): Promise<App> {
+    const app = await start();
+    if (this.isUnconfirmed)
+      for (const event of this.warnings()) if (event.name === 'unrecovered') this.core.host.agent(name)?.report(event);
+    return app;
   }
 
   accept(link: string, { options, wasHere }: WaitingJoin): Promise<unknown> {

@@ -448,12 +448,9 @@ export abstract class NodeCore<Part extends ExtensionsPart> {
     return (await this.#start(name, agent, () => this.#host.run(name, agent), events)).app;
   }
 
-  /**
-   * Runs an agent. After the node's start, one that gossips first waits for blocks and config from the user's other
-   * devices, and from the records of a backup.
-   */
+  /** Runs an app or a topic, once the user's other devices and a backup's records have brought blocks and config. */
   async #runTrusted(name: string, agent: Agent, events?: AppEvents, isOfUser = false): Promise<RunningApp> {
-    const waits = agent.onRumor === undefined ? [] : [this.part.learnsTrust, this.#opened.outbox?.recoveredTrust()];
+    const waits = [this.part.learnsTrust, this.#opened.outbox?.recoveredTrust()];
     for (const wait of waits) if (wait !== undefined) await wait;
     const start = async (): Promise<void> => {
       // Ahead of the start, which serves the watches that peers have left standing.
