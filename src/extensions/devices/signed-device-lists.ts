@@ -44,6 +44,8 @@ export interface DeviceListPort {
   isMember(device: PeerId): boolean;
   /** Called before pals change, since all devices of a friend count as one person. */
   learn(known: KnownDevices): void;
+  /** The sender is a device of that person by its own list, and none by the saved one. */
+  outdated(known: KnownDevices): void;
   /** Admits a restored device to the groups that its backup lacks. */
   admit(request: GroupsRequest): Promise<void>;
   /** Ends the access of newly lost devices to this node's groups. */
@@ -113,12 +115,18 @@ export async function receiveDeviceList(
   const isBlocked = [peer, ...(before?.inside ?? shown.statements.map(authorOf))].some((one) => blocked.has(one));
   // A stranger must not make this node verify signatures.
   const isKnown = (device: PeerId): boolean => targets.has(device) || port.isMember(device);
-  if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some(isKnown)) return undefined;
+  // A second restored device may name only the devices that the first one has removed since.
+  const heirs = before === undefined || before.removed.includes(peer) ? [] : before.inside;
+  if (!isBlocked && ![peer, ...heirs, ...shown.statements.map(authorOf)].some(isKnown)) return undefined;
   // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
   const evaluated = devicesIn(peer, shown, before);
-  if (evaluated === undefined) return undefined;
+  if (evaluated === undefined) {
+    // A removal that the device lacks has ended its backup, and no device of its user may be left to say so.
+    if (!isBlocked && heirs.some(isKnown) && devicesIn(peer, shown, undefined) !== undefined) port.outdated(before!);
+    return undefined;
+  }
   const { known } = evaluated;
   const { inside, removed } = known;
   const lost = removed.filter((device) => before?.removed.includes(device) !== true);
