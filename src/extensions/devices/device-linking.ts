@@ -8,6 +8,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Registers } from '../../base/trust-settings-crdt.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { after } from '../groups/api/after.ts';
+import type { LeftOutFile } from '../groups/attachments/file-backup.ts';
 import { idOfGroup, PROTOCOL_V2 } from '../groups/keys/group-credentials.ts';
 import { shortHash } from '../groups/keys/keyring.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
@@ -18,7 +19,7 @@ import { parseInvite } from '../../pals/invite-link.ts';
 import type { PauseApp } from './backup/app-state.ts';
 import type { NodeOnDisk } from './backup/backup-content.ts';
 import type { Backup } from './backup/backup.ts';
-import { fetchLacking, lackingError } from './backup/fetch-lacking.ts';
+import { fetchFiles, fetchLacking, lackingError } from './backup/fetch-lacking.ts';
 import { DeviceLinkServer } from './device-link-server.ts';
 import { requestDeviceLink, type DeviceLinkClientPort } from './device-linking-client.ts';
 import { lastBackupMs } from './backup/last-backup-time.ts';
@@ -134,11 +135,16 @@ export class DeviceLinking {
     if (others.length > 0) await myDevices.openGroups();
     const isSiblingOnline = others.some(({ online }) => online);
     const fetched = await Promise.all(this.#port.running.handles.map((one) => fetchLacking(one, isSiblingOnline)));
-    const lacking = fetched.flat();
-    if (lacking.length > 0 && !isForced) throw lackingError(lacking);
+    const fetch = async (files: readonly LeftOutFile[]): Promise<void> => {
+      const { running, clock } = this.#port;
+      const siblings = others.map(({ id }) => id);
+      const lacking = [...fetched.flat(), ...(await fetchFiles(files, running.handles, siblings, clock))];
+      if (lacking.length > 0 && !isForced) throw lackingError(lacking);
+    };
     // Read first, so that a change during the backup makes it stale.
     const [device, digest] = [this.#port.device(), this.digest];
-    const { data, words, leftOut, unseen, reader } = await makeBackup(device, this.#port.givenName(), this.#port.hold);
+    const made = await makeBackup(device, this.#port.givenName(), this.#port.hold, fetch);
+    const { data, words, leftOut, unseen, reader } = made;
     const id = await myDevices.revocation.recordBackup(unseen, device.nowMs, digest);
     this.#readers = [[id, reader] as const, ...this.#unrevoked].slice(0, MAX_BACKUP_READERS);
     await this.#command({ type: 'save', key: BACKUP_READERS, value: this.#readers });

@@ -27,7 +27,7 @@ test('own files come back with nobody online, also of a closed group; those of f
   expect(backup.leftOut).toEqual([]);
   expect(backup.data.length).toBeLessThan(100_000);
   await Promise.all([ann.close(), bob.close()]);
-  const again = await start(backup);
+  const again = await start({ backup });
   const [sameAlbum, sameTrip] = [await again.group('album'), await again.group('trip')];
   const texts = [textOf(sameAlbum, scan), textOf(sameTrip, view), textOf(sameTrip, draft)];
   expect(await Promise.all(texts)).toEqual(['sss', 'vvvv', 'd']);

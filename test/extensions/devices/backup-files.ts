@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach } from '@jest/globals';
 import * as today from '../../../src/index.ts';
-import type { Attachment, Backup, Group, HearsayNode } from '../../../src/index.ts';
+import type { Attachment, Group, HearsayNode, NodeOptions } from '../../../src/index.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-backup-files-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -14,10 +14,13 @@ afterEach(async () => void (await Promise.all(nodes.splice(0).map((node) => node
 const network = new today.MemoryNetwork();
 let made = 0;
 
-export async function start(backup?: Backup, { createNode }: typeof today = today): Promise<HearsayNode> {
+export async function start(
+  given: Pick<NodeOptions, 'backup' | 'link'> = {},
+  { createNode }: typeof today = today,
+): Promise<HearsayNode> {
   const name = `host-${(made += 1)}`;
   const where = { dir: join(root, name), transports: [network.transport(name)], listen: `memory://${name}` };
-  nodes.push(await createNode({ ...where, ...(backup && { backup }) }));
+  nodes.push(await createNode({ ...where, ...given }));
   return nodes.at(-1)!;
 }
 

@@ -15,6 +15,7 @@ import {
   writeOwnFiles,
   type GroupOnDisk,
   type LeftOutFile,
+  type OwnFiles,
 } from '../../groups/attachments/file-backup.ts';
 import { contextOf, idOfGroup, topicOf } from '../../groups/keys/group-credentials.ts';
 import { FOLDER, GROUP, GROUPS, type SavedGroup } from '../../groups/invites/group-registry-agent.ts';
@@ -96,20 +97,22 @@ const DEVICE_LOCAL_KEYS = [NEXT_NUMBER, LAST_EPHEMERAL, MAILBOX_SECRET];
 /**
  * Makes a backup with a new spare key and passphrase.
  * @param name the user's name, if one was given
+ * @param fetch downloads own files that this device lacks. It throws if the backup must not go on
  */
 export async function makeBackup(
   device: NodeOnDisk,
   name: string | undefined,
-  pause: PauseApp = (_app, read) => read(),
+  pause: PauseApp,
+  fetch: (files: readonly LeftOutFile[]) => Promise<void>,
 ): Promise<MadeBackup> {
   const words = await makeWords();
   const spare = primitives().randomBytes(32);
   const key = identityFromSeed(spare);
-  const { dir, identity } = device;
-  const groups = await readGroups(device.store);
+  const { identity } = device;
+  const before = await readGroupsWithFiles(device);
+  await fetch(before.wanted);
+  const { groups, files, leftOut } = before.wanted.length === 0 ? before : await readGroupsWithFiles(device);
   const { saved, said } = withDevice(groups, identity, key, SPARE_KEY_NAME);
-  const { files = [], leftOut = [] } =
-    dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
   const pals = await readFriends(device.store);
   const book = await readAddressBook(device, pals, devicesIn(groups, identity.id), key.id);
   const [apps, blocked] = [await readApps(device.store, identity.id, pause), await readBlocked(device.store)];
@@ -141,6 +144,13 @@ export async function makeBackup(
   const data = await encryptBackup(payloadOf(content), words);
   device.store.writeMeta(LAST_BACKUP_KEY, encodePayload(device.nowMs));
   return { words, data, leftOut, unseen: said, reader: identityFromSeed(seed).id };
+}
+
+async function readGroupsWithFiles(device: NodeOnDisk): Promise<OwnFiles & { groups: BackupContent['saved'] }> {
+  const { store, identity, dir } = device;
+  const groups = await readGroups(store);
+  if (dir === undefined) return { groups, files: [], leftOut: [], wanted: [] };
+  return { groups, ...(await readOwnFiles(dir, identity.id, onDisk(groups, identity.id))) };
 }
 
 /** An identity that keeps its seed to itself has no outbox. */

@@ -49,6 +49,13 @@ export interface LeftOutFile {
 /** The content of each file in a backup, with the name of its group. */
 export type BackedUpFiles = readonly (readonly [group: string, content: Uint8Array])[];
 
+export interface OwnFiles {
+  readonly files: BackedUpFiles;
+  readonly leftOut: readonly LeftOutFile[];
+  /** Those of `leftOut` that would fit if this device had them. */
+  readonly wanted: readonly LeftOutFile[];
+}
+
 /** A group as it is saved. */
 export interface GroupOnDisk {
   readonly name: string;
@@ -76,14 +83,16 @@ export async function readOwnFiles(
   our: PeerId,
   groups: readonly GroupOnDisk[],
   maxBytes: number = MAX_BACKUP_BYTES,
-): Promise<{ readonly files: BackedUpFiles; readonly leftOut: readonly LeftOutFile[] }> {
+): Promise<OwnFiles> {
   const stores: FileStore[] = [];
   const [files, leftOut]: [BackedUpFiles[number][], LeftOutFile[]] = [[], []];
   try {
     for (const { name } of groups)
       stores.push(await openFileStore(dir, folderNameOf(name), true).catch(failed('read')));
     const all = groups.flatMap((group, i) => candidatesIn(group, stores[i]!, our));
+    const wanted: LeftOutFile[] = [];
     let room = maxBytes;
+    let wantedBytes = 0;
     for (const { about, store } of all.sort((a, b) => Number(b.isPrivate) - Number(a.isPrivate) || b.atMs - a.atMs)) {
       // The hash decides, since the app has a download before the folder marks it as whole.
       const content = about.size <= room ? await intact(store, about.file) : undefined;
@@ -92,8 +101,11 @@ export async function readOwnFiles(
         leftOut.push({ ...about, reason: isHere && about.size > room ? 'no-room' : 'not-here' });
       else files.push([about.group, content]);
       room -= content?.length ?? 0;
+      if (content !== undefined || wantedBytes + about.size > room) continue;
+      wanted.push({ ...about, reason: 'not-here' });
+      wantedBytes += about.size;
     }
-    return { files, leftOut };
+    return { files, leftOut, wanted };
   } finally {
     for (const store of stores) await store.close();
   }

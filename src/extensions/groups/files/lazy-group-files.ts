@@ -193,11 +193,15 @@ export class LazyGroupFiles {
     return this.#port.dir !== undefined && !this.#isClosed && !(await this.#open()).isWhole(file);
   }
 
-  /** Reads a file for another group. @param mayLoad whether to download it if it is incomplete */
-  async lend(file: string, mayLoad: boolean): Promise<Blob | undefined> {
+  progress(file: string): Observable<FileProgress> {
+    return progressOf(this.#open(), file);
+  }
+
+  /** Reads a file for another group, or a backup. @param mayLoad whether to download it if it is incomplete */
+  async lend(file: string, mayLoad: boolean, signal?: AbortSignal): Promise<Blob | undefined> {
     if (this.#isClosed) return undefined;
     const files = await this.#open();
-    return mayLoad || files.isWhole(file) ? files.blob(file, '') : undefined;
+    return mayLoad || files.isWhole(file) ? files.blob(file, '', signal) : undefined;
   }
 
   /** Stores a file from another group. @param isWanted checked before and after, since a take-back may intervene */
