@@ -25,7 +25,7 @@ export async function removeMember(
 }
 
 /** @returns the names of the offline members, or of the unsent data, that made the call fail; empty on success */
-export async function orAway(call: Promise<void>): Promise<readonly string[]> {
+export async function orAway(call: Promise<unknown>): Promise<readonly string[]> {
   try {
     await call;
     return [];

@@ -14,6 +14,7 @@ const REAL_NODE_COMMANDS: ReadonlySet<PageCommand['do']> = new Set<PageCommand['
   'accept',
   'rename',
   'backup',
+  'confirm-restore',
   'link',
   'confirm',
   'lose',

@@ -14,7 +14,7 @@ import type { FileSource } from '../../extensions/groups/files/storage/file-stor
 import type { PeerId } from '../../base/ids.ts';
 import type { Newcomer } from '../../extensions/devices/me-types.ts';
 import { acceptChat, inviteToChat } from '../../extensions/control/chat-friendships.ts';
-import { removeDevice, removeMember } from '../../extensions/control/remove-member.ts';
+import { orAway, removeDevice, removeMember } from '../../extensions/control/remove-member.ts';
 import { changeRole, leaveGroup } from '../../extensions/control/role-change-requests.ts';
 import type { HearsayNode } from '../../full/hearsay-node.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
@@ -133,8 +133,8 @@ export class NodeBackend implements PageSource {
       devices,
       ...(backedUpMs !== undefined && { backedUpMs }),
       ...(isBackupStale && { isBackupStale }),
-      // A backup of this device shows that the user has looked at the friends.
-      ...(restored !== undefined && backedUpMs === undefined && { restored }),
+      // A backup of this device shows that the user has looked at the friends, but ends no silence.
+      ...(restored !== undefined && (backedUpMs === undefined || !restored.isConfirmed) && { restored }),
       ...(backups.length > 0 && { backups }),
       ...(newcomer !== undefined && { newcomer }),
     };
@@ -173,7 +173,9 @@ export class NodeBackend implements PageSource {
       case 'revoke':
         return node.me.revoke(command.id).finally(() => this.refreshSoon());
       case 'backup':
-        return this.#backup();
+        return this.#backup(command.force);
+      case 'confirm-restore':
+        return node.me.confirmRestore().finally(() => this.refreshSoon());
       case 'link':
         return this.#invitation(await node.me.link({ confirm: (one) => this.#confirm(one) }), 'device');
       case 'confirm':
@@ -283,8 +285,11 @@ export class NodeBackend implements PageSource {
     return answer?.isOurs === true;
   }
 
-  async #backup(): Promise<BackupDownload> {
-    const { words, data, leftOut = [] } = await this.#given.node.me.backup();
+  async #backup(force: boolean | undefined): Promise<BackupDownload | readonly string[]> {
+    const making = this.#given.node.me.backup({ force });
+    const lacking = await orAway(making);
+    if (lacking.length > 0) return lacking;
+    const { words, data, leftOut } = await making;
     this.refreshSoon();
     return { words, data: Buffer.from(data).toString('base64'), leftOut: leftOutText(leftOut) };
   }
@@ -310,7 +315,7 @@ export class NodeBackend implements PageSource {
     return { link, isLocal, ...(page !== undefined && { page: `${page}#${link}` }) };
   }
 
-  /** Accepts an invite from a friend or to a group. Both make the inviter a pal, unless the invite is for guests. */
+  /** Accepts an invite from a friend or to a group. A group's invite makes a friend only if its link offers that. */
   async #accept(link: string): Promise<void> {
     const { node } = this.#given;
     if (parseInvite(link, Date.now()).hasPurpose === undefined) return void (await node.pals.redeem(link));

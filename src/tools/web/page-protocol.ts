@@ -209,8 +209,10 @@ export type PageCommand =
   | { readonly do: 'revoke'; readonly id: string }
   /** Changes the user's display name. */
   | { readonly do: 'rename'; readonly name: string }
-  /** Makes a backup, and answers with a {@link BackupDownload}. */
-  | { readonly do: 'backup' }
+  /** Makes a backup, and answers with a {@link BackupDownload}, or with the names of the data that it would lack. */
+  | { readonly do: 'backup'; readonly force?: boolean | undefined }
+  /** Lets a restored device go online with the friends that it has now. */
+  | { readonly do: 'confirm-restore' }
   /** Answers with an {@link Invitation} for another device of the user. */
   | { readonly do: 'link' }
   /** Confirms or rejects the new device that shows `code`. */

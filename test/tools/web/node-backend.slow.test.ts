@@ -2,7 +2,9 @@ import { expect, test } from '@jest/globals';
 import { defineMarks, peerId, withGossip, type HearsayNode } from '../../../src/index.ts';
 import type { Invitation, ProfileView } from '../../../src/tools/web/page-protocol.ts';
 import { NodeBackend } from '../../../src/tools/web/node-backend.ts';
+import { send, start } from '../../extensions/devices/backup-files.ts';
 import { Friends, people } from '../../extensions/groups/support/friends.ts';
+import { next } from '../../support/nodes.ts';
 
 async function sourceOf(node: HearsayNode): Promise<NodeBackend> {
   const app = await node.run('chat', withGossip({}, { marks: defineMarks({}) }));
@@ -124,4 +126,38 @@ test('the page learns who is away before a removal, and mutes, leaves and revoke
   await source.perform({ do: 'leave', group: 'trip' });
   source.close();
   expect(ann.groups).toEqual([]);
+});
+
+function profileOf(source: NodeBackend): ProfileView | undefined {
+  let me: ProfileView | undefined;
+  source.read((line) => line.is === 'all' && (me = line.me))();
+  return me;
+}
+
+test('the page shows a restore until the user confirms it, also after a new backup', async () => {
+  const friends = new Friends();
+  const lost = await friends.node('Ann');
+  const backup = await lost.me.backup();
+  await lost.close();
+  const laptop = await friends.node('laptop', { backup });
+  const source = await sourceOf(laptop);
+  await source.perform({ do: 'backup' });
+  await source.ready();
+  expect(profileOf(source)?.restored?.isConfirmed).toBe(false);
+  await source.perform({ do: 'confirm-restore' });
+  await source.ready();
+  source.close();
+  expect([laptop.me.restored?.isConfirmed, profileOf(source)?.restored]).toEqual([true, undefined]);
+});
+
+test('the page names what a backup would lack, and saves it when forced', async () => {
+  const laptop = await start();
+  await send(await laptop.group('album'), 'scan.jpg', 3);
+  const phone = await start({ link: await laptop.me.link({ confirm: () => true }) });
+  await next((await phone.group('album')).history$, ({ length }) => length === 1);
+  await laptop.close();
+  const source = await sourceOf(phone);
+  expect([await source.perform({ do: 'backup' }), phone.me.backups]).toEqual([['album/file/scan.jpg'], []]);
+  expect(await source.perform({ do: 'backup', force: true })).toHaveProperty('words');
+  source.close();
 });

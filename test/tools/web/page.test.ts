@@ -380,6 +380,10 @@ const inBrowser = (): void => {
     await types(next, '#say', 'I am back');
     await sees(ann, '.timeline', 'I am back');
     expect(await ann.run(() => document.querySelector('h1').textContent)).toBe('Catherine');
+    await clicks(next, 'Check your friends');
+    await expectAccessible(next);
+    await clicks(next, 'My friends are right');
+    await sees(next, '.status', '1 friend connected');
   });
 
   test('whoever opens a used invite can paste another one', async () => {

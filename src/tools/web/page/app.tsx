@@ -63,6 +63,11 @@ function Status(): VNode {
   return (
     <p role="status" class={`status ${status.value}`}>
       {isPractice ? 'These friends are pretend.' : stateOf()}
+      {!isPractice && isSilent() && (
+        <button class="text" onClick={() => (isProfileOpen.value = true)}>
+          Check your friends
+        </button>
+      )}
       {isPractice && (
         <>
           <span> Nothing leaves this machine.</span>{' '}
@@ -75,10 +80,15 @@ function Status(): VNode {
   );
 }
 
+function isSilent(): boolean {
+  return status.value === 'live' && me.value?.restored?.isConfirmed === false;
+}
+
 function stateOf(): string {
   if (status.value === 'lost') return 'hearsay has stopped. This page goes on when it runs again.';
   if (status.value === 'crowded') return 'Too many of these pages are open. Close some, and this one goes on.';
   if (all.value === undefined) return 'Connecting …';
+  if (isSilent()) return 'Your messages to all friends wait, since this device began with a backup.';
   if (people.value.length === 0) return 'No friends yet';
   const connected = people.value.filter((one) => one.relation === 'friend' && isUp(one)).length;
   return connected === 0

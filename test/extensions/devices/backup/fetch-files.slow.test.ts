@@ -33,16 +33,16 @@ test('without the laptop it fails and names the file, unless forced', async () =
   });
   expect([phone.me.backups, phone.me.backedUpMs]).toEqual([[], undefined]);
   expect((await phone.me.backup({ force: true })).leftOut).toEqual(notHere);
-}, 30_000);
+});
 
 test('a file that none of the devices has is only left out', async () => {
   const { album, phone, scan, notHere } = await linked();
   await album.file(scan).delete();
   expect((await phone.me.backup()).leftOut).toEqual(notHere);
-}, 30_000);
+});
 
 test('a file that would not fit is only left out', async () => {
   const { laptop, phone, notHere } = await linked(64 * 2 ** 20 + 1);
   await laptop.close();
   expect((await phone.me.backup()).leftOut).toEqual(notHere);
-}, 30_000);
+});

@@ -3,7 +3,7 @@ import { signal, type Signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { StillThere } from '../../../../extensions/devices/me-types.ts';
-import { restoredText, STALE_BACKUP_TEXT, stillThereText, unsentText } from '../../group-event-wording.ts';
+import { lackingText, restoredText, STALE_BACKUP_TEXT, stillThereText, unsentText } from '../../group-event-wording.ts';
 import type { BackupDownload } from '../../page-protocol.ts';
 import { Devices } from './devices.tsx';
 import { Dialog } from './dialog.tsx';
@@ -63,8 +63,11 @@ function Name(): VNode {
 }
 
 function Backup(): VNode {
-  const save = async (): Promise<void> => {
-    const made = (await ask({ do: 'backup' })) as BackupDownload;
+  const [lacking, warn] = useState<readonly string[]>([]);
+  const save = async (force: boolean): Promise<void> => {
+    const made = (await ask({ do: 'backup', force })) as BackupDownload | readonly string[];
+    warn('words' in made ? [] : made);
+    if (!('words' in made)) return;
     [words.value, leftOut.value] = [made.words, made.leftOut];
     // Use a Blob, because a backup with files would make a `data:` URL of 90 MB.
     const text = atob(made.data);
@@ -85,15 +88,31 @@ function Backup(): VNode {
       </p>
       {isBackupStale && <p class="problem">{STALE_BACKUP_TEXT}</p>}
       {restored && <p>{restoredText(restored, day)}</p>}
+      {restored?.isConfirmed === false && (
+        <p>
+          Until you have checked that, your messages to all friends wait, and so do theirs.{' '}
+          <button disabled={isBusy.value} onClick={() => void attempt(() => ask({ do: 'confirm-restore' }))}>
+            My friends are right
+          </button>
+        </p>
+      )}
       {words.value !== '' && (
         <p role="status">
           Write these six words down. They open the file, and nobody can do it without: <b>{words.value}</b>
         </p>
       )}
       {leftOut.value !== '' && <p class="problem">{leftOut.value}</p>}
-      <button disabled={isBusy.value} onClick={() => void attempt(save)}>
+      <button disabled={isBusy.value} onClick={() => void attempt(() => save(false))}>
         {isBusy.value ? 'One moment …' : 'Save a backup'}
       </button>
+      {lacking.length > 0 && (
+        <p class="problem" role="alert">
+          {lackingText(lacking)}{' '}
+          <button class="text no" disabled={isBusy.value} onClick={() => void attempt(() => save(true))}>
+            Save it anyway
+          </button>
+        </p>
+      )}
       <Backups />
     </section>
   );
