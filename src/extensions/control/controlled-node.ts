@@ -3,6 +3,7 @@ import type { GossipNode } from '../../node/api/gossip-node.ts';
 import type { RunningApp } from '../../node/handles/running-app.ts';
 import type { App } from '../../node/api/app-types.ts';
 import type { Clock } from '../../base/clock.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { Me } from '../devices/me-types.ts';
 import type { GroupManager, AcceptOptions, OpenOptions } from '../groups/group-manager.ts';
 import type { Group } from '../groups/group-types.ts';
@@ -77,7 +78,9 @@ export interface ControlPort {
   /** The address of the node's web page, if it serves one. */
   readonly page: () => PageAddress | undefined;
   /** For each pal, the state of its link, and the next attempt to connect or to make a relayed link direct. */
-  readonly outlook: () => readonly PalOutlook[];
+  readonly outlook: () => readonly PalLinkStatus[];
+  /** The peer's name in one of the open groups. */
+  readonly memberName: (peer: PeerId) => string | undefined;
   /** How much this node stores as a keeper for friends' groups; `undefined` if it is no keeper. */
   readonly kept: () => KeeperUsage | undefined;
   /** The keeper of `storeForAnybody`. */

@@ -35,11 +35,8 @@ function controlPortOf(
     adjustable: () => new Map([...apps].filter(([name, app]) => name === UP || (app.gossips && !app.isGroup))),
     groups: () => groups()?.registry.groups ?? new Map(),
     page: () => apps.get(PAGE)?.peek('/') as PageAddress | undefined,
-    outlook: () =>
-      networkLayer.outlook.map((each) => {
-        const name = groups()?.nameOf(each.peer);
-        return name === undefined ? each : { ...each, name };
-      }),
+    outlook: () => networkLayer.outlook,
+    memberName: (peer) => groups()?.nameOf(peer),
     kept: () => host.peek(KEEPER, '/') as KeeperUsage | undefined,
     keeper,
     remote: { clock, router: networkLayer.router, topicOf: (agent) => topicOf(network, agent) },

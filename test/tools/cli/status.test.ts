@@ -69,3 +69,17 @@ test('status says why a friend who left is not connected, and when the node trie
   const [json = ''] = (await run(['status', '-d', dir, '--json'])).output;
   expect(JSON.parse(json)).toMatchObject({ outlook: [{ peer: bob.id, name: 'Bob', link: 'none' }] });
 });
+
+test('a connected member who is no friend has the name from the group', async () => {
+  const dir = newDir();
+  await using ann = await createNode({ dir, name: 'Ann', listen: 'ws://127.0.0.1:0' });
+  await using bob = await createNode({ dir: newDir(), name: 'Bob', listen: false });
+  const trip = await ann.group('trip');
+  await bob.accept(await trip.invite());
+  await next(trip.people$, (people) => people.some(({ name, online }) => name === 'Bob' && online));
+  const { output } = await run(['status', '-d', dir]);
+  expect([ann.pals.targets(), output.filter((line) => line.startsWith('link'))]).toEqual([
+    [],
+    [expect.stringContaining(`Bob (${bob.id.slice(0, 8)}`)],
+  ]);
+});
