@@ -99,7 +99,7 @@ const ROWS = {
       ),
   },
   unanswered: {
-    class: 'fault',
+    class: 'limit',
     manual: 'Two friends who have both restored a backup may not find each other.',
     isTold: true,
     applies({ ledger }, { gaps }) {
@@ -358,7 +358,7 @@ const ROWS = {
       !isLine(duty) && phones.some((phone) => phone.reports.some(isAboutItems) && isLaterThanBackup(duty, phone)),
   },
   'added-lost-device': {
-    class: 'fault',
+    class: 'limit',
     isTold: true,
     manual: 'After the relay has moved, a former friend may not find your restored phone.',
     applies: ({ ledger }, { gaps }) =>
@@ -370,7 +370,7 @@ const ROWS = {
       ),
   },
   'added-obsolete': {
-    class: 'fault',
+    class: 'limit',
     isTold: true,
     manual: 'An old id can lead to a removed device.',
     applies: (_, { gaps }) => gaps.some(({ from, to }) => hasAddedObsolete(from, to) || hasAddedObsolete(to, from)),
@@ -435,7 +435,7 @@ const ROWS = {
       ),
   },
   'ending-lost': {
-    class: 'fault',
+    class: 'limit',
     manual: 'A reader can keep an item whose withdrawal was waiting on a lost device.',
     isTold: true,
     applies(duty, { phones }) {
@@ -474,7 +474,7 @@ const ROWS = {
       isNamed(duty, gaps, ['replies-for-new-device', 'replies-of-lost-device']),
   },
   'parted-unanswered': {
-    class: 'fault',
+    class: 'inherent',
     manual: 'Withdrawals and replies may then not pass between Bob and the new phone.',
     applies(duty, { way, phones }) {
       const { ledger, promise } = duty;
