@@ -113,20 +113,12 @@ export async function receiveDeviceList(
   const before = saved.get(key) as KnownDevices | undefined;
   const blocked = new Set(pals.blocked());
   const isBlocked = [peer, ...(before?.inside ?? shown.statements.map(authorOf))].some((one) => blocked.has(one));
-  // A stranger must not make this node verify signatures.
   const isKnown = (device: PeerId): boolean => targets.has(device) || port.isMember(device);
-  // A second restored device may name only the devices that the first one has removed since.
-  const heirs = before === undefined || before.removed.includes(peer) ? [] : before.inside;
-  if (!isBlocked && ![peer, ...heirs, ...shown.statements.map(authorOf)].some(isKnown)) return undefined;
   // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
-  const evaluated = devicesIn(peer, shown, before);
-  if (evaluated === undefined) {
-    // A removal that the device lacks has ended its backup, and no device of its user may be left to say so.
-    if (!isBlocked && heirs.some(isKnown) && devicesIn(peer, shown, undefined) !== undefined) port.outdated(before!);
-    return undefined;
-  }
+  const evaluated = isBlocked ? devicesIn(peer, shown, before) : devicesOfKnown(peer, shown, before, isKnown, port);
+  if (evaluated === undefined) return undefined;
   const { known } = evaluated;
   const { inside, removed } = known;
   const lost = removed.filter((device) => before?.removed.includes(device) !== true);
@@ -149,6 +141,23 @@ export async function receiveDeviceList(
     if (friend !== undefined) await changeDevices(pals, friend, lost, added);
   });
   return [key, { ...known, ...(friend === undefined && { isUnmet: true }), pending }];
+}
+
+/** {@link devicesIn} for the list of a friend or a member. A stranger must not make this node verify signatures. */
+function devicesOfKnown(
+  peer: PeerId,
+  shown: SignedDeviceList,
+  before: KnownDevices | undefined,
+  isKnown: (device: PeerId) => boolean,
+  port: DeviceListPort,
+): ReturnType<typeof devicesIn> {
+  // A second restored device may name only the devices that the first one has removed since.
+  const mayBeHeir = before !== undefined && !before.removed.includes(peer) && before.inside.some(isKnown);
+  if (!mayBeHeir && ![peer, ...shown.statements.map(authorOf)].some(isKnown)) return undefined;
+  const evaluated = devicesIn(peer, shown, before);
+  // A removal that the device lacks has ended its backup, and no device of its user may be left to say so.
+  if (evaluated === undefined && mayBeHeir && devicesIn(peer, shown, undefined) !== undefined) port.outdated(before);
+  return evaluated;
 }
 
 interface ListNews extends NonNullable<ReturnType<typeof devicesIn>> {
