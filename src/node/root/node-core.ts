@@ -448,9 +448,10 @@ export abstract class NodeCore<Part extends ExtensionsPart> {
     return (await this.#start(name, agent, () => this.#host.run(name, agent), events)).app;
   }
 
-  /** Runs an app or a topic, once the user's other devices and a backup's records have brought blocks and config. */
+  /** Runs an agent. Outside a group, it first waits for blocks and config from other devices and a backup's records. */
   async #runTrusted(name: string, agent: Agent, events?: AppEvents, isOfUser = false): Promise<RunningApp> {
-    const waits = [this.part.learnsTrust, this.#opened.outbox?.recoveredTrust()];
+    const isInGroup = agent.onRumor === undefined && !isOfUser;
+    const waits = isInGroup ? [] : [this.part.learnsTrust, this.#opened.outbox?.recoveredTrust()];
     for (const wait of waits) if (wait !== undefined) await wait;
     const start = async (): Promise<void> => {
       // Ahead of the start, which serves the watches that peers have left standing.
