@@ -150,17 +150,19 @@ function devicesOfKnown(
   before: KnownDevices | undefined,
   isKnown: (device: PeerId) => boolean,
   port: DeviceListPort,
-): ReturnType<typeof devicesIn> {
+): EvaluatedList | undefined {
   // A second restored device may name only the devices that the first one has removed since.
   const mayBeHeir = before !== undefined && !before.removed.includes(peer) && before.inside.some(isKnown);
   if (!mayBeHeir && ![peer, ...shown.statements.map(authorOf)].some(isKnown)) return undefined;
   const evaluated = devicesIn(peer, shown, before);
-  // A removal that the device lacks has ended its backup, and no device of its user may be left to say so.
-  if (evaluated === undefined && mayBeHeir && devicesIn(peer, shown, undefined) !== undefined) port.outdated(before);
+  const alone = evaluated === undefined && mayBeHeir ? devicesIn(peer, shown, undefined) : undefined;
+  // The removal of its maker has ended its backup, and no device of its user may be left to say so. A backup of a
+  // current device has ended by a revocation, and learns nothing.
+  if (alone !== undefined && before?.inside.every((device) => device !== alone.maker)) port.outdated(before);
   return evaluated;
 }
 
-interface ListNews extends NonNullable<ReturnType<typeof devicesIn>> {
+interface ListNews extends EvaluatedList {
   readonly peer: PeerId;
   readonly shown: z.infer<typeof shape>;
   /** The devices that this list is the first to remove. `due` adds those that were pending. */
@@ -315,18 +317,24 @@ export function isRemoval(signed: Uint8Array): boolean {
   return typeOf(signed) === 'remove';
 }
 
+interface EvaluatedList {
+  readonly known: KnownDevices;
+  /** The ids of the open grants. */
+  readonly grants: readonly string[];
+  readonly unseated: readonly PeerId[];
+  /** If the peer was restored, the device that made its backup. */
+  readonly maker: PeerId | undefined;
+}
+
 /**
  * Verifies and evaluates a list.
- * @returns the devices, and the ids of the open grants. `undefined` if a signature is invalid, or the peer is not a
- *   current device
+ * @returns `undefined` if a signature is invalid, or the peer is not a current device
  */
 function devicesIn(
   peer: PeerId,
   { creator, name, statements }: SignedDeviceList,
   before: KnownDevices | undefined,
-):
-  | { readonly known: KnownDevices; readonly grants: readonly string[]; readonly unseated: readonly PeerId[] }
-  | undefined {
+): EvaluatedList | undefined {
   const known = new Map((before?.statements ?? []).map((signed) => [shortHash(signed), signed]));
   const context = concat([tagOf(PROTOCOL_V2, 'me signature'), name]);
   const news = statements.filter((signed) => !known.has(shortHash(signed)));
@@ -351,5 +359,8 @@ function devicesIn(
     inside: devices.filter(({ isIn }) => isIn).map(({ device }) => device),
     removed: [...new Set([...devices.filter(({ isIn }) => !isIn).map(({ device }) => device), ...unseated])],
   };
-  return { known: next, grants: members.grants.flatMap(({ id, isOpen }) => (isOpen ? id : [])), unseated };
+  const signerOf = (of: PeerId | undefined): PeerId | undefined =>
+    members.grants.find(({ device }) => device === of)?.under?.device;
+  const grants = members.grants.flatMap(({ id, isOpen }) => (isOpen ? id : []));
+  return { known: next, grants, unseated, maker: signerOf(signerOf(peer)) };
 }

@@ -54,7 +54,7 @@ test('a refused file has its reason, and leaves its room to the next', async () 
   expect(await sizeAtBob(files[2]!)).toBe(3 * MIB);
 });
 
-test("a backup holds or names the files of a private group's documents, and fetches an unopened document", async () => {
+test("a backup fetches or names the files of a private group's documents, and fetches an unopened document", async () => {
   const phone = await start('phone');
   const laptop = await start('laptop', { link: await phone.me.link({ confirm: () => true }), showCode() {} });
   const [hers, same] = [await phone.group('home'), await laptop.group('home')];
@@ -67,10 +67,14 @@ test("a backup holds or names the files of a private group's documents, and fetc
   await same.file(cake).blob();
   await whenSaved(openDoc(same, 'recipes'));
   const backup = await laptop.me.backup();
-  expect(backup.leftOut).toEqual([{ group: 'home', file: pie.file, size: 20, reason: 'not-here' }]);
-  await Promise.all([phone.close(), laptop.close()]);
+  expect(backup.leftOut).toEqual([]);
+  await phone.close();
+  await same.file(pie).delete();
+  const { leftOut } = await laptop.me.backup({ force: true });
+  expect(leftOut).toEqual([{ group: 'home', file: pie.file, size: 20, reason: 'not-here' }]);
+  await laptop.close();
   const restored = await (await start('new', { backup })).group('home');
-  expect((await restored.file(cake).blob()).size).toBe(10);
+  expect([(await restored.file(cake).blob()).size, (await restored.file(pie).blob()).size]).toEqual([10, 20]);
   await until(() => openDoc(restored, 'diary').getText().toJSON() === 'Monday', pause);
 });
 
