@@ -450,8 +450,7 @@ export abstract class NodeCore<Part extends ExtensionsPart> {
 
   /** Runs an agent. Outside a group, it first waits for blocks and config from other devices and a backup's records. */
   async #runTrusted(name: string, agent: Agent, events?: AppEvents, isOfUser = false): Promise<RunningApp> {
-    const isInGroup = agent.onRumor === undefined && !isOfUser;
-    const waits = isInGroup ? [] : [this.part.learnsTrust, this.#opened.outbox?.recoveredTrust()];
+    const waits = isOfUser || agent.onRumor ? [this.part.learnsTrust, this.#opened.outbox?.recoveredTrust()] : [];
     for (const wait of waits) if (wait !== undefined) await wait;
     const start = async (): Promise<void> => {
       // Ahead of the start, which serves the watches that peers have left standing.
