@@ -44,6 +44,8 @@ export interface DeviceListPort {
   isMember(device: PeerId): boolean;
   /** Called before pals change, since all devices of a friend count as one person. */
   learn(known: KnownDevices): void;
+  /** The sender is a device of that person by its own list, and none by the saved one. */
+  outdated(known: KnownDevices): void;
   /** Admits a restored device to the groups that its backup lacks. */
   admit(request: GroupsRequest): Promise<void>;
   /** Ends the access of newly lost devices to this node's groups. */
@@ -111,13 +113,11 @@ export async function receiveDeviceList(
   const before = saved.get(key) as KnownDevices | undefined;
   const blocked = new Set(pals.blocked());
   const isBlocked = [peer, ...(before?.inside ?? shown.statements.map(authorOf))].some((one) => blocked.has(one));
-  // A stranger must not make this node verify signatures.
   const isKnown = (device: PeerId): boolean => targets.has(device) || port.isMember(device);
-  if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some(isKnown)) return undefined;
   // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
-  const evaluated = devicesIn(peer, shown, before);
+  const evaluated = isBlocked ? devicesIn(peer, shown, before) : devicesOfKnown(peer, shown, before, isKnown, port);
   if (evaluated === undefined) return undefined;
   const { known } = evaluated;
   const { inside, removed } = known;
@@ -143,7 +143,26 @@ export async function receiveDeviceList(
   return [key, { ...known, ...(friend === undefined && { isUnmet: true }), pending }];
 }
 
-interface ListNews extends NonNullable<ReturnType<typeof devicesIn>> {
+/** {@link devicesIn} for the list of a friend or a member. A stranger must not make this node verify signatures. */
+function devicesOfKnown(
+  peer: PeerId,
+  shown: SignedDeviceList,
+  before: KnownDevices | undefined,
+  isKnown: (device: PeerId) => boolean,
+  port: DeviceListPort,
+): EvaluatedList | undefined {
+  // A second restored device may name only the devices that the first one has removed since.
+  const mayBeHeir = before !== undefined && !before.removed.includes(peer) && before.inside.some(isKnown);
+  if (!mayBeHeir && ![peer, ...shown.statements.map(authorOf)].some(isKnown)) return undefined;
+  const evaluated = devicesIn(peer, shown, before);
+  const alone = evaluated === undefined && mayBeHeir ? devicesIn(peer, shown, undefined) : undefined;
+  // The removal of its maker has ended its backup, and no device of its user may be left to say so. A backup of a
+  // current device has ended by a revocation, and learns nothing.
+  if (alone !== undefined && before?.inside.every((device) => device !== alone.maker)) port.outdated(before);
+  return evaluated;
+}
+
+interface ListNews extends EvaluatedList {
   readonly peer: PeerId;
   readonly shown: z.infer<typeof shape>;
   /** The devices that this list is the first to remove. `due` adds those that were pending. */
@@ -298,18 +317,24 @@ export function isRemoval(signed: Uint8Array): boolean {
   return typeOf(signed) === 'remove';
 }
 
+interface EvaluatedList {
+  readonly known: KnownDevices;
+  /** The ids of the open grants. */
+  readonly grants: readonly string[];
+  readonly unseated: readonly PeerId[];
+  /** If the peer was restored, the device that made its backup. */
+  readonly maker: PeerId | undefined;
+}
+
 /**
  * Verifies and evaluates a list.
- * @returns the devices, and the ids of the open grants. `undefined` if a signature is invalid, or the peer is not a
- *   current device
+ * @returns `undefined` if a signature is invalid, or the peer is not a current device
  */
 function devicesIn(
   peer: PeerId,
   { creator, name, statements }: SignedDeviceList,
   before: KnownDevices | undefined,
-):
-  | { readonly known: KnownDevices; readonly grants: readonly string[]; readonly unseated: readonly PeerId[] }
-  | undefined {
+): EvaluatedList | undefined {
   const known = new Map((before?.statements ?? []).map((signed) => [shortHash(signed), signed]));
   const context = concat([tagOf(PROTOCOL_V2, 'me signature'), name]);
   const news = statements.filter((signed) => !known.has(shortHash(signed)));
@@ -334,5 +359,8 @@ function devicesIn(
     inside: devices.filter(({ isIn }) => isIn).map(({ device }) => device),
     removed: [...new Set([...devices.filter(({ isIn }) => !isIn).map(({ device }) => device), ...unseated])],
   };
-  return { known: next, grants: members.grants.flatMap(({ id, isOpen }) => (isOpen ? id : [])), unseated };
+  const signerOf = (of: PeerId | undefined): PeerId | undefined =>
+    members.grants.find(({ device }) => device === of)?.under?.device;
+  const grants = members.grants.flatMap(({ id, isOpen }) => (isOpen ? id : []));
+  return { known: next, grants, unseated, maker: signerOf(signerOf(peer)) };
 }
