@@ -1,6 +1,6 @@
 /**
  * Lets a removed device learn of its removal, which no device of its user may be left to tell it. Each friend who has
- * dropped it gives it the statements of its user's list.
+ * dropped it gives it the statements of its user's list. So do the friends of a device that has missed a change.
  */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -16,13 +16,15 @@ export const DEVICE_REMOVED: AgentEvent = {
   reason: 'This device was removed from your devices, so your friends no longer hear it. Link it again.',
 };
 
-/** For each removed device that was a friend here. */
+/** For each removed device that was a friend here, and each friend's device that may have missed a change. */
 export function removalNotices(pals: PalsApi, lists: Iterable<KnownDevices>): ReadonlyMap<PeerId, Uint8Array> {
-  const isDue = (device: PeerId): boolean =>
-    PalsApi.recordOf(pals, device).mine?.kind === 'bye' && !pals.blocked().includes(device);
+  const hasGesture = (kind: 'hey' | 'bye') => (device: PeerId) =>
+    PalsApi.recordOf(pals, device).mine?.kind === kind && !pals.blocked().includes(device);
   return new Map(
-    [...lists].flatMap(({ removed, statements }) =>
-      removed.filter(isDue).map((device) => [device, encodePayload(statements, Infinity)] as const),
+    [...lists].flatMap(({ removed, behind = [], statements }) =>
+      [...removed.filter(hasGesture('bye')), ...behind.filter(hasGesture('hey'))].map(
+        (device) => [device, encodePayload(statements, Infinity)] as const,
+      ),
     ),
   );
 }

@@ -34,6 +34,8 @@ export interface KnownDevices extends SignedDeviceList {
   readonly removed: readonly PeerId[];
   /** The removed devices that may still be in this node's groups, since no list with `covered` has named them yet. */
   readonly pending?: readonly PeerId[];
+  /** The current devices that may not know of all the others, or of their removal. */
+  readonly behind?: readonly PeerId[];
   /** True if the person was no friend when the list came, so that none of these devices has been added. */
   readonly isUnmet?: boolean;
 }
@@ -272,8 +274,8 @@ export async function changeDevices(
 }
 
 /**
- * Sends a friend's device the removals that it has missed. Devices of one person that are never online together would
- * otherwise go on admitting a lost one to their groups.
+ * Sends a friend's device the additions and removals that it has missed. Devices of one person that are never online
+ * together would otherwise go on admitting a lost one to their groups, and two restored ones would never meet.
  * @param data the device's list, which {@link receiveDeviceList} has accepted
  */
 export function returnMissing(
@@ -282,10 +284,18 @@ export function returnMissing(
   data: unknown,
   known: KnownDevices,
 ): void {
-  const shown = new Set((data as SignedDeviceList).statements.map((signed) => shortHash(signed)));
-  const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
+  const missing = missingIn((data as SignedDeviceList).statements, known.statements).slice(-MAX_STATEMENTS);
   // If this poke is lost, the device sends its list again at its next start.
-  if (missing.some(isRemoval)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
+  if (missing.some(changesDevices)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
+}
+
+function missingIn(shown: readonly Uint8Array[], known: readonly Uint8Array[]): readonly Uint8Array[] {
+  const hashes = new Set(shown.map((signed) => shortHash(signed)));
+  return known.filter((signed) => !hashes.has(shortHash(signed)));
+}
+
+function changesDevices(signed: Uint8Array): boolean {
+  return typeOf(signed) === 'add' || isRemoval(signed);
 }
 
 /** The new and validly signed statements about the user's devices among those that a peer has sent. */
@@ -352,11 +362,17 @@ function devicesIn(
   if (!members.isIn(peer)) return undefined;
   // The grant of a device stops counting if a removal of its signer does not keep it.
   const unseated = [...(before?.inside ?? []), ...(before?.removed ?? [])].filter((one) => !members.members.has(one));
+  const inside = devices.filter(({ isIn }) => isIn).map(({ device }) => device);
+  const isBehind = (device: PeerId): boolean =>
+    device === peer
+      ? missingIn(statements, before?.statements ?? []).some(changesDevices)
+      : before !== undefined && (before.behind?.includes(device) === true || news.some(changesDevices));
   const next: KnownDevices = {
     creator,
     name,
     statements: members.statements.map(({ signed }) => signed),
-    inside: devices.filter(({ isIn }) => isIn).map(({ device }) => device),
+    inside,
+    behind: inside.filter(isBehind),
     removed: [...new Set([...devices.filter(({ isIn }) => !isIn).map(({ device }) => device), ...unseated])],
   };
   const signerOf = (of: PeerId | undefined): PeerId | undefined =>

@@ -38,7 +38,7 @@ const ALL_EXCUSES = Object.entries({ ...EXCUSES, ...LAPSE_EXCUSES });
 
 test('the number of faults among the excuses only falls', () => {
   // Lower it when you mend one. A new one needs an old one mended.
-  expect(ALL_EXCUSES.filter(([, excuse]) => excuse.class === 'fault')).toHaveLength(9);
+  expect(ALL_EXCUSES.filter(([, excuse]) => excuse.class === 'fault')).toHaveLength(6);
 });
 
 test("no excuse of the core is a fault, and each quotes a cell of the core's guarantees or of their exceptions", () => {

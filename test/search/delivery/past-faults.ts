@@ -498,6 +498,16 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'closeApp', by: 'Ann', device: 1, failWrite: 2 },
     ],
   },
+  "two restored devices that have missed each other meet through a friend's outbox": {
+    seed: 2,
+    settings: { twoDevices: true, backedUp: true, apart: true },
+    steps: [
+      { do: 'post', by: 'Ann', device: 1, to: 'family' },
+      { do: 'relayFull', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+    ],
+  },
   'a failed sync ends while a failed write waits for its retry': {
     seed: 15_500_612,
     settings: { core: true, noOutbox: true, eventsPerTurn: 2 },

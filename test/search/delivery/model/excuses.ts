@@ -491,7 +491,7 @@ const ROWS = {
     },
   },
   'former-address-expired': {
-    class: 'fault',
+    class: 'limit',
     isTold: true,
     manual: 'Without an outbox, a withdrawal may not reach a former friend.',
     applies: ({ ledger, promise, message }, { gaps }) =>
@@ -522,7 +522,7 @@ const ROWS = {
       ![...holders].some(([phone, tick]) => phone !== by && phone.person === by.person && tick < by.lostAt),
   },
   'both-devices-restored': {
-    class: 'fault',
+    class: 'limit',
     manual: 'may never accept one of the new devices as hers',
     isTold: true,
     applies({ ledger }, { gaps }) {

@@ -385,7 +385,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       wasEverListed === true && [phone.replayedAt, ...phone.cheatedAt].some((at) => at > (message?.tick ?? Infinity)),
   },
   'choice-between-restored': {
-    class: 'fault',
+    class: 'limit',
     isTold: true,
     manual: 'which then shares no messages and no changes of trust with the other one',
     promises: ['choice-holds'],

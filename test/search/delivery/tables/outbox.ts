@@ -171,6 +171,15 @@ export const BLOCKING_AFTER_WITHDRAWAL: readonly Step[] = [
   comes('Ann', { do: 'withdraw', device: 0 }),
   comes('Ann', { do: 'block', whom: 'Bob', device: 0 }),
 ];
+/** A full relay keeps the two new devices from seeing each other at their start, so only a friend can tell them. */
+const RESTORING_BOTH: readonly Step[] = [
+  comes('Ann', { do: 'backUp', device: 0 }),
+  comes('Ann', { do: 'backUp', device: 1 }),
+  comes('Ann', { do: 'post', device: 1, to: 'friends' }),
+  { do: 'relayFull', by: 'Ann' },
+  { do: 'restore', by: 'Ann' },
+  { do: 'restore', by: 'Ann' },
+];
 
 /** For the seeds with second devices or `pass`, which run the app with items. */
 export const WHOLE_SCENES: readonly (readonly Step[])[] = [
@@ -178,4 +187,5 @@ export const WHOLE_SCENES: readonly (readonly Step[])[] = [
   WRITING_BEFORE_NEWS,
   BLOCKING_AFTER_POST,
   BLOCKING_AFTER_WITHDRAWAL,
+  RESTORING_BOTH,
 ];
