@@ -38,6 +38,7 @@ export function verdicts(ledger: Ledger, messages: readonly Message[] = ledger.m
 
 /** Once a friend was told that the tab can close, one visit brings that friend's lines and withdrawals. */
 export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
+  if (!readsOutboxes(ledger, reader)) return;
   const claims = ledger.messages.flatMap((one) => (one.kind === 'line' ? arrival : ending)(ledger, reader, one) ?? []);
   const cleared = claims.flatMap((claim) => {
     const { kind, by, holders } = claim.message;
@@ -67,6 +68,12 @@ export function checkCaughtUp(ledger: Ledger, reader: Phone): void {
     const lapse = { promise: 'closing', text, phone: reader, message, sender } as const;
     if (result !== 'kept') judgeLapse(ledger, lapse, result === 'broken' ? undefined : result);
   }
+}
+
+/** An app with `durable: false` has no outbox. Once `incoming` has ended, lines wait for the app's next start. */
+function readsOutboxes({ settings }: Ledger, reader: Phone): boolean {
+  const mayEnd = setupOf(settings, reader.person).incoming === 'ends';
+  return wasDurable(reader, Infinity) && !(mayEnd && reader.reported(['operator-ended'], reader.startedAt) > 0);
 }
 
 /** In the core, a line in the reader's log has arrived, although a listener may come later. */

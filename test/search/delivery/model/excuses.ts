@@ -667,9 +667,13 @@ const ROWS = {
     isTold: true,
     manual: 'The rumor waits on disk, and the app gets the hint `no-proxy`.',
     // It can also wait at a proxy on its walk, or on a device from a backup. Its author must still see it wait.
-    applies: ({ message: { by, holders } }) =>
-      [...holders.keys()].every((one) => one.reported(['no-proxy'], one.startedAt) > 0) &&
-      [...holders.keys()].some((one) => one.person === by.person && (one.screen.status.unconfirmed ?? 0) > 0),
+    applies({ message: { by, holders } }, { way }) {
+      const onWay = [...holders.keys()].filter(({ person }) => way.includes(person));
+      return (
+        onWay.every((one) => one.reported(['no-proxy'], one.startedAt) > 0) &&
+        onWay.some((one) => one.person === by.person && (one.screen.status.unconfirmed ?? 0) > 0)
+      );
+    },
   },
   'stranger-forgotten': {
     class: 'limit',
