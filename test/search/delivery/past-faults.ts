@@ -508,6 +508,17 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'restore', by: 'Ann' },
     ],
   },
+  "under `pass`, an item that follows the withdrawal of its key is not ended by the user's other device": {
+    seed: 20_341,
+    settings: { twoDevices: true, pass: 'stem', furnished: true },
+    steps: [
+      { do: 'say', by: 'Ann' },
+      { do: 'say', by: 'Ann' },
+      { do: 'withdraw', by: 'Ann' },
+      { do: 'withdraw', by: 'Ann' },
+      { do: 'post', by: 'Ann' },
+    ],
+  },
   'a failed sync ends while a failed write waits for its retry': {
     seed: 15_500_612,
     settings: { core: true, noOutbox: true, eventsPerTurn: 2 },

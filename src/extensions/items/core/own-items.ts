@@ -61,6 +61,8 @@ export class OwnItems {
   readonly #parts: Parts;
   /** The addresses that are not withdrawn, by mark and key. */
   readonly #named = new Shares();
+  /** The withdrawn addresses whose heads wait for proxy passing, by mark and key. */
+  readonly #ending = new Shares();
 
   constructor(context: ItemContext, parts: Parts) {
     this.#context = context;
@@ -68,6 +70,10 @@ export class OwnItems {
     context.secrets.follow((address, secret) =>
       this.#named.set(address, secret === undefined || secret.version === FINAL ? undefined : nameOf(secret)),
     );
+    context.entries.follow((address, entry) => {
+      const secret = entry?.version === FINAL && entry.owed !== undefined ? context.secrets.get(address) : undefined;
+      this.#ending.set(address, secret && nameOf(secret));
+    });
   }
 
   /** The bytes of the stored versions that a publication under this key replaces. */
@@ -248,7 +254,8 @@ export class OwnItems {
       moved: before[0]?.moved,
     };
     secrets.set(address, secret);
-    this.#parts.sync.share('secret', address);
+    // Coarse versions do not show which address is newer, so a device that lacks the withdrawal could end the new one.
+    for (const one of [...this.#ending.keysOf(nameOf(draft)), address]) this.#parts.sync.share('secret', one);
     return [address, secret];
   }
 
