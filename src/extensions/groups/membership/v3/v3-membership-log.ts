@@ -172,7 +172,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     // 0.12 holds no entries of a person's later device while any profile lacks `knowsHeld`.
     const isOutdated =
       roster.profileBy(our)?.knowsHeld !== true ||
-      roster.profileBy(our)?.reign !== (roster.reign ?? CREATION) ||
+      !roster.isReignRecorded ||
       this.aliasesOf(our).join() !== (extra?.aliases ?? []).join();
     for (const statement of this.ownStatements(profile, boxKey, isOutdated, extra)) yield bodyFor(statement);
     yield* this.#each(() => roster.nextConfirmation(our));

@@ -81,6 +81,15 @@ export class V3Roster extends BaseRoster<V3State> {
     return this.adopt(state) || hasMoved;
   }
 
+  /**
+   * Whether the log records the reign that this device follows. A profile that a removal has voided still names the
+   * device's own takeover, to which it would return once the remover has left.
+   */
+  get isReignRecorded(): boolean {
+    const reign = this.reign ?? CREATION;
+    return this.profileBy(this.#our)?.reign === reign && recordedReign(this.state.tree, this.#our) === reign;
+  }
+
   /** A member keeps its own view, or a link would make it follow a takeover without its user's consent. */
   #viewOfLink(own: V3State): View | undefined {
     const { tree } = own;
