@@ -1098,3 +1098,48 @@ test('a removed device that waits for a friend’s link ends its wait', () =>
     ['lose', { by: 'Ann2', device: 'Ann' }],
     ['befriendLater', { by: 'Ann', whom: 'Bob', hours: 30, write: 2 }],
   ]));
+
+test('a readmitted member does not return to her own takeover when her remover leaves', () =>
+  expectToHold(600187058, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }, 300],
+    ['goOffline', { device: 'Cat' }],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', force: true }],
+    ['takeOver', { by: 'Cat', group: 'trip' }],
+    ['settle', {}],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob', as: 'trip' }],
+    ['leave', { by: 'Ann', group: 'trip', everywhere: true }],
+    ['settle', {}],
+  ]));
+
+test('a member that evicts chat gets the calls that a new invite has revived', () =>
+  expectToHold(600187057, [
+    ['runInGroups', { as: 'object' }],
+    ['add', { device: 'Ann', keep: 3, keeps: true }],
+    ['add', { device: 'Bob', keep: 3, keeps: true }],
+    ['add', { device: 'Cat', latest: 3, keeps: true }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['befriend', { by: 'Bob', whom: 'Kim' }],
+    ['befriend', { by: 'Cat', whom: 'Kim' }],
+    ['link', { by: 'Cat', device: 'Cat2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }, 300],
+    ['settle', {}],
+    ['callInGroup', { by: 'Cat2', group: 'trip', n: 50002 }, 3000],
+    ['remove', { by: 'Ann', group: 'trip', whom: 'Cat2', force: true }],
+    ['callInGroup', { by: 'Cat2', group: 'trip', n: 50004 }],
+    ['settle', {}],
+    ['send', { by: 'Ann', group: 'trip', n: 1 }, 1000],
+    ['edit', { by: 'Ann', group: 'trip', of: 1, n: 2 }, 1000],
+    ['callInGroup', { by: 'Ann', group: 'trip', n: 50007 }, 3000],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat2' }],
+    ['send', { by: 'Cat2', group: 'trip', n: 7 }],
+    ['edit', { by: 'Cat2', group: 'trip', of: 7, n: 9 }],
+    ['takeBack', { by: 'Cat2', group: 'trip', of: 7 }],
+    ['settle', { n: 100000 }],
+  ]));

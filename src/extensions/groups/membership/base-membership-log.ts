@@ -6,7 +6,7 @@ import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import type { Grant } from './grants.ts';
-import type { Expulsion, Member, OwnProfile } from './membership-log.ts';
+import type { Cut, Expulsion, Member, OwnProfile } from './membership-log.ts';
 import type { BaseRoster } from './base-roster.ts';
 import type { ProfileStatement, Statement } from './statement-types.ts';
 import { V1Roster } from './v1/v1-roster.ts';
@@ -53,6 +53,10 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
 
   get grants(): readonly Grant[] {
     return this.roster.grants;
+  }
+
+  get liftedCuts(): readonly Cut[] {
+    return this.roster.liftedCuts;
   }
 
   get uncounted(): readonly PeerId[] {

@@ -5,7 +5,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { Grant } from './grants.ts';
 import { KeyAccess, lineOf, type KeyRules } from '../keys/key-access.ts';
-import type { Expulsion, Member } from './membership-log.ts';
+import type { Cut, Expulsion, Member } from './membership-log.ts';
 import { lastOf, personAt, type MembershipState, type EvaluatedGrant } from './log-evaluation-result.ts';
 import { isSingledOut } from './individually-removed-devices.ts';
 import {
@@ -85,6 +85,17 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       statement.type === 'add' && statement.isKey !== true ? statement.device : [],
     );
     return [...new Set(named)].filter((device) => !this.#wasAdmitted(device));
+  }
+
+  get liftedCuts(): readonly Cut[] {
+    const { grants, counted } = this.state;
+    const ended = grants.flatMap(({ device, ends }) =>
+      ends.flatMap(({ by, statement }) => (by === device ? [] : { device, upTo: lastOf(statement, device) })),
+    );
+    const unseated = this.statements.flatMap(({ id, statement }) =>
+      statement.type === 'add' && !counted.has(id) ? { device: statement.device, upTo: 0 } : [],
+    );
+    return [...ended, ...unseated].filter(({ device }) => this.isIn(device));
   }
 
   /** A held grant admits nobody, although it makes its device a former member. */

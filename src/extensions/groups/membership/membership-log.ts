@@ -44,6 +44,9 @@ export interface Member {
   readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
 
+/** The last message of a device that a removal has let count. */
+export type Cut = Pick<Member, 'device' | 'upTo'>;
+
 /** A device whose messages a member has accepted beyond its removal, as it was known before that removal. */
 export interface HeldDevice extends Pick<Member, 'device' | 'person'> {
   /** The sequence number of the last of those messages. */
@@ -129,6 +132,8 @@ export interface MembershipLog {
   isUndone(grant: string): boolean;
   /** Devices whose `add` never counted, as when its signer was removed concurrently. */
   readonly uncounted: readonly PeerId[];
+  /** The cuts of the devices that were admitted again, whose later messages therefore count once more. */
+  readonly liftedCuts: readonly Cut[];
   /** Those of {@link uncounted} that a removal by this device has kept out, with their names. */
   readonly cutOff: ReadonlyMap<PeerId, string>;
   /** Whether a removal names that grant. The grant itself need not have arrived. */

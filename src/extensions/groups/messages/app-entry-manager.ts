@@ -12,6 +12,7 @@ import type { SavedEntryReader } from './saved-entry-reader.ts';
 import { lowerBound } from './sorted-entry-lists.ts';
 import type { Entry, MessageLog, MessageFields } from './message-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
+import type { Cut } from '../membership/membership-log.ts';
 import type { VoidQuota } from '../roles/void-quota.ts';
 import { appBlocksKey, closedBlocksKey, mixedBlockKey } from '../core/group-storage.ts';
 import type { AskedReplica, AntiEntropy } from '../sync/anti-entropy.ts';
@@ -40,6 +41,7 @@ export interface AppEntriesPort {
   /** Whether this device has run out of disk quota, and has therefore stopped storing the entries of other devices. */
   isFull(): boolean;
   voids(): VoidQuota | undefined;
+  liftedCuts(): readonly Cut[];
   /** Decodes signed entries, and returns those whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   readonly reader: SavedEntryReader;
@@ -205,9 +207,19 @@ export class AppEntryManager {
 
   get #wanted(): readonly Span[] {
     if (!this.#hasRoom || this.#port.isFull()) return [];
-    return this.#holes.slice(0, MAX_ASKED).map(([author, hole]) => {
+    const holes = this.#holes.slice(0, MAX_ASKED).map(([author, hole]): Span => {
       const line = this.log.by(author);
       return [author, line[lowerBound(line, hole) - 1]?.number ?? 0, hole];
+    });
+    return [...holes, ...this.#behindCuts].slice(0, MAX_ASKED);
+  }
+
+  /** No message names the entries that a new invite has revived, and the log does not fetch them below its floor. */
+  get #behindCuts(): readonly Span[] {
+    return this.#port.liftedCuts().flatMap(({ device, upTo }): readonly Span[] => {
+      const floor = this.#port.log.floor(device);
+      const last = floor > upTo ? Math.min(floor, (this.log.next(device, upTo)?.number ?? Infinity) - 1) : upTo;
+      return last > upTo ? [[device, upTo, last]] : [];
     });
   }
 

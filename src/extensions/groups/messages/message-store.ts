@@ -95,6 +95,7 @@ export class MessageStore {
       maxLogBytes,
       isFull: () => this.#retention.isFull === true,
       voids: () => this.voids,
+      liftedCuts: () => members.liftedCuts,
       reader: new SavedEntryReader(saved, protocol.messages),
       read: (list) => protocol.messages.entriesIn(list, contexts),
       outcome,
