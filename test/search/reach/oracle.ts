@@ -67,8 +67,14 @@ export class Oracle<Party extends AnyParty> {
 
   /** Whether a member can dial another, whose address record it has. */
   canDial(a: Party, b: Party): boolean {
-    const hasRelay = this.#named(b).some(({ plan }) => plan.server === 'relay' || plan.relaysForAnybody === true);
+    const hasRelay = this.#named(b).some((one) => one.plan.server === 'relay' || this.#relaysForAll(one));
     return hasRelay || (dials(a, b) && ['public', 'lan'].includes(b.plan.kind));
+  }
+
+  /** A node with `relay: 'anybody'` serves "about 25 users in large topics". */
+  #relaysForAll(server: Party): boolean {
+    const users = this.#parties.filter((one) => one.isOn && this.#named(one).includes(server));
+    return server.plan.relaysForAnybody === true && users.length <= 25;
   }
 
   /** Whether a names b, remembers b, or is introduced to b by a common bootstrap node, and can then dial b. */
