@@ -1,9 +1,12 @@
 // Drives Chromium through a pipe, which needs no route into its network namespace.
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Resolves once the page has defined `start`. @returns a caller of the page's globals */
 export async function openPage(url, space, { dir, start }) {
+  // Throws if it is missing. The pipe below would stay silent.
+  execFileSync('chromium', ['--version'], { stdio: 'ignore' });
   const flags = `--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
     --disable-component-update --disable-sync --ignore-certificate-errors --remote-debugging-pipe`.split(/\s+/);
   const command = ['chromium', ...flags, `--user-data-dir=${join(dir, space)}`, 'about:blank'];
