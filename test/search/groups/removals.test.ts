@@ -17,7 +17,7 @@ test.each(firstOrFurther([600_100_001, 600_100_002, 600_100_005, 641_100_100]))(
   },
 );
 
-test.each(firstOrFurther([700_100_001, 700_100_002, 700_100_005, 741_100_011]))(
+test.each(firstOrFurther([700_187_057, 700_100_001, 700_100_002, 700_100_005, 741_100_011], 2))(
   'members of release 0.12 converge in history %i',
   async (seed) => {
     const { violation, steps } = await pool.run({ seed });
