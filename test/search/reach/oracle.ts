@@ -71,9 +71,9 @@ export class Oracle<Party extends AnyParty> {
     return hasRelay || (dials(a, b) && ['public', 'lan'].includes(b.plan.kind));
   }
 
-  /** A node with `relay: 'anybody'` serves "about 25 users in large topics". */
+  /** A node with `relay: 'anybody'` serves "about 25 users in large topics". Callers take its circuits, too. */
   #relaysForAll(server: Party): boolean {
-    const users = this.#parties.filter((one) => one.isOn && this.#named(one).includes(server));
+    const users = this.#parties.filter(({ isOn, plan }) => isOn && plan.server === undefined);
     return server.plan.relaysForAnybody === true && users.length <= 25;
   }
 
