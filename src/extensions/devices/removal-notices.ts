@@ -1,6 +1,6 @@
 /**
  * Lets a removed device learn of its removal, which no device of its user may be left to tell it. Each friend who has
- * dropped it gives it the statements of its user's list. So do the friends of a device that has missed a change.
+ * dropped it gives it the statements of its user's list. So do the friends of a device that has missed a removal.
  */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -16,7 +16,7 @@ export const DEVICE_REMOVED: AgentEvent = {
   reason: 'This device was removed from your devices, so your friends no longer hear it. Link it again.',
 };
 
-/** For each removed device that was a friend here, and each friend's device that may have missed a change. */
+/** For each removed device that was a friend here, and each friend's device that may have missed a removal. */
 export function removalNotices(pals: PalsApi, lists: Iterable<KnownDevices>): ReadonlyMap<PeerId, Uint8Array> {
   const hasGesture = (kind: 'hey' | 'bye') => (device: PeerId) =>
     PalsApi.recordOf(pals, device).mine?.kind === kind && !pals.blocked().includes(device);

@@ -34,7 +34,7 @@ export interface KnownDevices extends SignedDeviceList {
   readonly removed: readonly PeerId[];
   /** The removed devices that may still be in this node's groups, since no list with `covered` has named them yet. */
   readonly pending?: readonly PeerId[];
-  /** The current devices that may not know of all the others, or of their removal. */
+  /** The current devices that may have missed a removal, and so the device that has made it. */
   readonly behind?: readonly PeerId[];
   /** True if the person was no friend when the list came, so that none of these devices has been added. */
   readonly isUnmet?: boolean;
@@ -274,8 +274,9 @@ export async function changeDevices(
 }
 
 /**
- * Sends a friend's device the additions and removals that it has missed. Devices of one person that are never online
- * together would otherwise go on admitting a lost one to their groups, and two restored ones would never meet.
+ * Sends a friend's device the removals that it has missed. Devices of one person that are never online together would
+ * otherwise go on admitting a lost one to their groups. An addition alone is no reason: it may be a thief's, which a
+ * removal ends as long as the remover has not seen it.
  * @param data the device's list, which {@link receiveDeviceList} has accepted
  */
 export function returnMissing(
@@ -286,16 +287,12 @@ export function returnMissing(
 ): void {
   const missing = missingIn((data as SignedDeviceList).statements, known.statements).slice(-MAX_STATEMENTS);
   // If this poke is lost, the device sends its list again at its next start.
-  if (missing.some(changesDevices)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
+  if (missing.some(isRemoval)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 
 function missingIn(shown: readonly Uint8Array[], known: readonly Uint8Array[]): readonly Uint8Array[] {
   const hashes = new Set(shown.map((signed) => shortHash(signed)));
   return known.filter((signed) => !hashes.has(shortHash(signed)));
-}
-
-function changesDevices(signed: Uint8Array): boolean {
-  return typeOf(signed) === 'add' || isRemoval(signed);
 }
 
 /** The new and validly signed statements about the user's devices among those that a peer has sent. */
@@ -365,8 +362,8 @@ function devicesIn(
   const inside = devices.filter(({ isIn }) => isIn).map(({ device }) => device);
   const isBehind = (device: PeerId): boolean =>
     device === peer
-      ? missingIn(statements, before?.statements ?? []).some(changesDevices)
-      : before !== undefined && (before.behind?.includes(device) === true || news.some(changesDevices));
+      ? missingIn(statements, before?.statements ?? []).some(isRemoval)
+      : before !== undefined && (before.behind?.includes(device) === true || news.some(isRemoval));
   const next: KnownDevices = {
     creator,
     name,
