@@ -1,5 +1,5 @@
 /**
- * Serves the page of an example. Whoever opens one of its links is a friend, in a browser tab or on a phone in the same
+ * Serves the page of an example. Whoever opens one of its links is a member, in a browser tab or on a phone in the same
  * network.
  */
 import { fileURLToPath } from 'node:url';
@@ -41,11 +41,15 @@ export async function webPage(script: URL, port: string): Promise<Pick<NodeOptio
 /** Prints a link to the page, and another one whenever a friend has come: each lets one person in. */
 export async function printLinks(
   node: HearsayNode,
-  group: Pick<Group, 'invite'>,
+  group: Pick<Group, 'invite' | 'people$'>,
   print: (line: string) => void,
 ): Promise<void> {
   const next = async (): Promise<void> =>
     print(`For one friend: ${node.addresses[0]!.replace(/^ws(.*)#.*/, 'http$1')}/#${await group.invite()}`);
-  node.events$.subscribe(({ type }) => type === 'pal-added' && void next());
+  let count = Infinity;
+  group.people$.subscribe(({ length }) => {
+    if (length > count) void next();
+    count = length;
+  });
   await next();
 }
