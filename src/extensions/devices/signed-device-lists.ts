@@ -34,7 +34,7 @@ export interface KnownDevices extends SignedDeviceList {
   readonly removed: readonly PeerId[];
   /** The removed devices that may still be in this node's groups, since no list with `covered` has named them yet. */
   readonly pending?: readonly PeerId[];
-  /** The current devices that may have missed a removal, and so the device that has made it. */
+  /** The current devices that may have missed a removal. They may not know the remover either. */
   readonly behind?: readonly PeerId[];
   /** True if the person was no friend when the list came, so that none of these devices has been added. */
   readonly isUnmet?: boolean;
@@ -145,7 +145,10 @@ export async function receiveDeviceList(
   return [key, { ...known, ...(friend === undefined && { isUnmet: true }), pending }];
 }
 
-/** {@link devicesIn} for the list of a friend or a member. A stranger must not make this node verify signatures. */
+/**
+ * {@link devicesIn} for the list of a friend or a member. A stranger makes this node verify signatures only if it knows
+ * the name of a saved list.
+ */
 function devicesOfKnown(
   peer: PeerId,
   shown: SignedDeviceList,
