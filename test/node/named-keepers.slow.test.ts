@@ -108,9 +108,11 @@ test('a node that only bootstraps from the keeper stores nothing there', async (
 });
 
 test('a user hears of a relay that does not store, and its calls stay unconfirmed', async () => {
-  const { relay, ann } = await circle({ storeForAnybody: undefined } as never);
+  const { ann, redeploy } = await circle();
   const { node, app, add } = await ann();
+  // A relay that never stored could refuse during the start, before anybody listens.
   const refused = next(node.events$, ({ type }) => type === 'keeper-refused');
+  const relay = await redeploy({ storeForAnybody: undefined } as never);
   await add(1);
   expect(await refused).toEqual({ type: 'keeper-refused', peer: relay.id, reason: 'forbidden' });
   expect(app.status.unconfirmed).toBe(1);
