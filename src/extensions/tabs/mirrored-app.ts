@@ -4,6 +4,7 @@
  * change waits until the log has it: a failed start or write only stops the agent, and the next start goes on.
  */
 import { firstValueFrom, merge, mergeMap, Subject, throwError } from 'rxjs';
+import type { AgentEvent } from '../../base/agent.ts';
 import { systemClock } from '../../base/clock.ts';
 import { appClosed, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -235,7 +236,7 @@ export class MirroredApp implements RovingApp {
     this.#stopWatching?.();
     this.#stopWatching = undefined;
     this.#keep(this.#layered.session!);
-    app.events$.subscribe((event) => this.#life.events.emit(event));
+    app.events$.subscribe((event) => this.#emit(event));
     app.status$.subscribe((status) => this.#tellStatus(status));
     app.changed$.subscribe({ next: () => this.#updated(), complete: () => this.#stopped() });
     this.#updated();
@@ -268,6 +269,12 @@ export class MirroredApp implements RovingApp {
 
   get #isAtRisk(): boolean {
     return this.#holder.mayEnd || this.#life.setback !== undefined || this.#stash?.isEmpty === false;
+  }
+
+  #emit(event: AgentEvent): void {
+    this.#life.events.emit(event);
+    // A failure to close is on `events$`.
+    if (event.name === 'reset') this.close().catch(() => undefined);
   }
 
   #updated(): void {
@@ -316,7 +323,7 @@ export class MirroredApp implements RovingApp {
     session.isAlone = () => ((this.#running && session.watchers?.status) ?? this.#told).online.length === 0;
     session.standby = {
       updated: (events) => {
-        for (const event of events) this.#life.events.emit(event);
+        for (const event of events) this.#emit(event);
         this.#updated();
         if (session.needsLog && this.needsNode) this.#holder.need();
       },

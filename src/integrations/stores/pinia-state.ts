@@ -1,7 +1,7 @@
 /** The adapter for Pinia. Components hold on to a store's reactive objects, so it updates those in place. */
 import { expectMethods } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
-import { kindOf } from '../../extensions/replicas/layer/values.ts';
+import { copyOf, kindOf } from '../../extensions/replicas/layer/values.ts';
 import { identityOf } from '../../extensions/replicas/state/identity-of.ts';
 import type { StateAccess } from '../../extensions/replicas/state/shared-store.ts';
 import { Selection, setIgnored, valueAt, type Data, type Fields } from './selection.ts';
@@ -39,9 +39,26 @@ export function piniaState<State>(
           throw setIgnored(`Make \`${path.join('.')}\` writable.`);
       }
     };
+    let reset: { readonly before: unknown } | undefined;
+    // For good, since a reset before a start is no edit either.
+    around(store, '$reset', (run, given) => {
+      const earlier = reset;
+      reset ??= { before: attemptCopy(get()) };
+      try {
+        return run(...given);
+      } catch (error) {
+        reset = earlier; // A setup store has no `$reset` unless it defines one.
+        throw error;
+      }
+    });
     return {
       get,
       set,
+      takeReset() {
+        const taken = reset;
+        reset = undefined;
+        return taken;
+      },
       subscribe(listener) {
         const stops = [
           store.$subscribe(listener, { detached: true }),
@@ -79,6 +96,15 @@ function around(store: object, name: string, wrapper: (method: Method, given: un
   const wrapped: Method = (...given) => wrapper(method.bind(store), given);
   methods[name] = wrapped;
   return () => void (methods[name] === wrapped && (methods[name] = method));
+}
+
+/** `undefined` for data that cannot be shared. */
+function attemptCopy(data: Data): unknown {
+  try {
+    return copyOf(data);
+  } catch {
+    return undefined;
+  }
 }
 
 function rawOf(value: unknown): unknown {

@@ -25,8 +25,16 @@ export function zustandState<State>(fields: NoInfer<Fields<State>>): (store: Zus
   const selection = new Selection(fields);
   return (store) => {
     expectMethods('store', store, 'a Zustand store', 'getState', 'setState', 'subscribe');
+    const pristine = store.getInitialState?.();
+    let last = store.getState();
     return {
       get: () => selection.pick(store.getState()),
+      pristine: pristine && selection.pick(pristine),
+      takeReset() {
+        const before = last;
+        last = store.getState();
+        return last === pristine && before !== pristine ? { before: selection.pick(before) } : undefined;
+      },
       set(next) {
         const before = store.getState();
         const state = selection.merge(before, next);

@@ -34,6 +34,7 @@ export type ExtensionEventName =
   | 'no-proxy'
   | 'not-sent'
   | 'outdated'
+  | 'reset'
   | 'revoked'
   | 'slow-replay'
   | 'snapshot-failed'

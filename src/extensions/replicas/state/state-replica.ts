@@ -35,7 +35,7 @@ import type { SharedStore } from './shared-store.ts';
 import { StateStart, type Progress } from './state-start.ts';
 import { TreeFollower, type Problem, type Refusal, type StateChange, type TreeSnapshot } from './tree-follower.ts';
 import { valueOf } from './tree-node.ts';
-import { MAX_CHANGE_WORK, type Step } from './tree.ts';
+import { MAX_CHANGE_WORK, type Step, type Tree } from './tree.ts';
 import { UndoStack, type Direction } from './undo-stack.ts';
 import { VersionedLog, type Rebuilt } from './versioned-log.ts';
 
@@ -43,6 +43,8 @@ import { VersionedLog, type Rebuilt } from './versioned-log.ts';
 const MAX_NEWER_EDITS = 32;
 const HIDDEN_DATA = 'An edit could overwrite data that only a newer version shows. Update the app first.';
 const CROWDED_OUT = 'Too many large changes were made at the same time. Make this one again.';
+const RESET =
+  'The store was reset to its initial state, so the app has closed, and friends keep their data. At a logout, close the app first. To clear the data for everybody, write new empty values, such as `{ cards: [] }`.';
 const DUPLICATE_ID = "Two items have one id. Make ids at random, or set `ids: 'apart'` if they come from a counter.";
 
 /** It has no tree where only a rebuild can make one. */
@@ -92,6 +94,7 @@ export class StateReplica implements Replica<Snapshot> {
   /** The store then shows its defaults in place of the shared records, which may have the same ids. */
   #beganNewer = false;
   #isOutdated = false;
+  #hasToldReset = false;
   #newerEdits: readonly Edit[] = [];
   /** Whether the store has notified since the last capture. */
   #isEdited = false;
@@ -223,7 +226,11 @@ export class StateReplica implements Replica<Snapshot> {
     this.#starting.finish(this.#local, this.#rebuilder, (value) => this.#diff(value));
     this.#ids?.claimAll(this.#follower.tree);
     [this.#start, this.#shown, this.#previous] = [undefined, this.log.tip, undefined];
-    this.#unsubscribe = this.#store.subscribe(() => ((this.#isEdited = true), this.#port.noticed()));
+    const noticed = (): void => {
+      this.#isEdited = true;
+      this.#port.noticed();
+    };
+    this.#unsubscribe = this.#store.subscribe(noticed, () => this.#baseline ?? valueOf(this.#follower.tree.root!));
     this.#newerEdits = (this.#port.read('newer-edits') ?? []) as Edit[];
     if (this.#newerEdits.length > 0) this.redo([]);
   }
@@ -288,6 +295,8 @@ export class StateReplica implements Replica<Snapshot> {
     this.#previous = undefined;
     if (this.#hasNewer && !this.#isOutdated) this.#port.report({ name: 'outdated' });
     this.#isOutdated ||= this.#hasNewer;
+    if (this.#store.isReset && !this.#hasToldReset) this.#port.report({ name: 'reset', reason: RESET });
+    this.#hasToldReset = this.#store.isReset;
     this.#record();
     for (const event of this.#store.takeWarnings(false)) this.#port.report(event);
   }
@@ -327,8 +336,8 @@ export class StateReplica implements Replica<Snapshot> {
   }
 
   #capture(): void {
-    const { hasEcho } = this.#store;
-    this.#store.hasEcho = this.#isEdited = false;
+    const isEcho = this.#store.takeEchoTest();
+    this.#isEdited = false;
     const before = this.#store.takeBefore();
     if (this.#baseline !== undefined) {
       this.#isStale = true;
@@ -338,16 +347,14 @@ export class StateReplica implements Replica<Snapshot> {
       this.#baseline = undefined;
     }
     assert(this.#follower.history === this.#shown.history, 'the tree is at the entry that the store shows');
-    if (hasEcho) this.#dropEcho();
-    else this.#share(this.#shown, () => this.#store.get(), before);
+    this.#share(this.#shown, () => this.#store.get(), before, isEcho);
     this.#isStale ||= this.#author.hasMerged || before !== undefined;
     this.#author.hasMerged = false;
   }
 
   #dropEcho(): void {
     this.#isStale = true;
-    if (this.#diff(this.#store.get()).length > 0)
-      this.#port.report({ name: 'state-replaced', reason: 'tab-sync', previous: this.#copyOfStore() });
+    this.#port.report({ name: 'state-replaced', reason: 'tab-sync', previous: this.#copyOfStore() });
   }
 
   #isUnedited(): boolean {
@@ -363,11 +370,12 @@ export class StateReplica implements Replica<Snapshot> {
    * Drafts the difference between a value and the tree, which is at `seen`.
    * @param before the older copy that was edited. Whatever has changed since is not removed, since nobody saw that here
    */
-  #share(seen: Entry<StateChange>, read: () => unknown, before?: unknown): void {
+  #share(seen: Entry<StateChange>, read: () => unknown, before?: unknown, isEcho?: (tree: Tree) => boolean): void {
     try {
       const edit =
         before === undefined ? this.#diff(read(), { maxWork: MAX_CHANGE_WORK }) : this.#editOf(before, read());
       if (edit.length === 0) return;
+      if (isEcho?.(this.#follower.tree) === true) return this.#dropEcho();
       if (this.#rebuilder.failure !== undefined) throw this.#rebuilder.failure;
       // Any change logs this version's defaults, which the migrations would put in place of the shared data.
       need(!this.#beganNewer || !this.#local.hasDefaultValues, HIDDEN_DATA, 'unknown-format');

@@ -42,7 +42,9 @@ export class StateStart {
   #isCorrected = false;
 
   constructor(store: SharedStore, port: ReplicaPort, log: VersionedLog) {
+    store.get(); // A reset replaces the cache.
     [this.held, this.#store, this.#port, this.#log] = [store.cache, store, port, log];
+    store.wasResetEarly = false;
   }
 
   /** Whether the replay is yet to reach the entry of the last session, to which the tree must be able to return. */
@@ -97,6 +99,8 @@ export class StateStart {
 
   /** Hands over data that the log is about to replace. Leaves the tree at the tip of the log, equal to {@link held}. */
   finish(local: LocalTree, rebuilder: Rebuilder, bring: (value: unknown) => Step[]): void {
+    this.#store.get();
+    if (this.#store.wasResetEarly) this.held = this.#store.cache;
     const previous = this.held;
     const differsAt = (entry: Entry<StateChange>): boolean => {
       const tree = local.at(entry);
