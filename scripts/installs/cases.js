@@ -16,7 +16,7 @@ const JEST_COMMAND = blocksIn('docs/guides/testing.md', 'sh')[0].trim().split(' 
 
 /** The README's program gets its three parts above the last line. */
 const [CHAT, TRUST, OPERATOR, RESTART] = blocksIn('README.md', 'ts');
-const [STORE] = blocksIn('docs/guides/stores.md', 'js');
+const [STORE] = blocksIn('docs/extensions/stores/README.md', 'js');
 const WHOLE_CHAT = CHAT.replace(/.*\n$/, (last) => TRUST + OPERATOR + RESTART + last);
 const README = {
   'chat.mjs': transformSync(WHOLE_CHAT, { loader: 'ts' }).code,
@@ -172,7 +172,7 @@ export const cases = ({ file, git, commit }) => ({
     room: 'dist',
   },
   'Next.js': {
-    how: 'Use [`share`](web-pages.md#a-store) or `tabNode` in a client component.',
+    how: 'Use [`share`](../extensions/share/README.md#a-store) or `tabNode` in a client component.',
     packages: ['next', 'react', 'react-dom'],
     files: {
       'note.mjs': NOTE,

@@ -297,7 +297,7 @@ const has = (tab: Tab, id: string): Promise<void> =>
   });
 
   test("the guide's recipes share a list both ways", async () => {
-    const guide = readFileSync(`${ROOT}docs/guides/web-pages.md`, 'utf8');
+    const guide = readFileSync(`${ROOT}docs/extensions/share/README.md`, 'utf8');
     const [, ...blocks] = Array.from(guide.matchAll(/^```js\n(.*?)^```$/gms), ([, code]) => code!);
     const modules = Object.fromEntries(['react', 'vue', 'svelte', 'ngrx'].map((name, at) => [name, blocks[at]!]));
     const [[, script]] = (await bundlePage({

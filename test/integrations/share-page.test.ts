@@ -45,7 +45,7 @@ describe("a page's address", () => {
   });
 
   test("is cut out of a monitor's report by the filter in the guide", () => {
-    const guide = readFileSync(new URL('../../docs/guides/web-pages.md', import.meta.url), 'utf8');
+    const guide = readFileSync(new URL('../../docs/extensions/share/README.md', import.meta.url), 'utf8');
     const withoutLinks = compileFunction(`return ${/const withoutLinks = (.*)/.exec(guide)![1]}`)() as (
       text: string,
     ) => string;

@@ -14,7 +14,7 @@ import { befriend, TestNetwork } from '../support/nodes.ts';
 import { changesOf, until } from '../support/until.ts';
 
 const { default: undoable } = createRequire(import.meta.url)('redux-undo') as { default: typeof Undoable };
-const guide = readFileSync(new URL('../../docs/guides/stores.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../docs/extensions/stores/README.md', import.meta.url), 'utf8');
 const todo = (title: string) => ({ id: crypto.randomUUID(), title });
 type Todos = ReturnType<typeof todo>[];
 

@@ -19,7 +19,6 @@ import ts from 'typescript';
 import { spawnFixture } from '../support/child.ts';
 import { compileErrors, folderInPackage } from '../support/compile.ts';
 import { readPages, type CodeBlock } from '../support/markdown.ts';
-import { opensAsBeta } from '../support/parts.ts';
 import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();
@@ -27,9 +26,7 @@ const pages = readPages();
 const blocks = pages
   .flatMap((page) => page.blocks)
   .filter(({ path, code }) => path !== 'README.md' || !code.includes('// →'));
-const chapterBlocks = pages
-  .filter((page) => page.path.startsWith('docs/manual/') && !opensAsBeta(page))
-  .flatMap((page) => page.blocks);
+const chapterBlocks = pages.filter((page) => page.path.startsWith('docs/manual/')).flatMap((page) => page.blocks);
 const chapterParts = chapterBlocks.filter(({ language }) => language === 'ts');
 const chapterPrograms = programsOf(chapterParts);
 /** The same programs, with `hearsay` in place of `hearsay/gossip` and the reverse. */

@@ -9,10 +9,16 @@ import { builtFile, spawnModule, type Running } from '../support/child.ts';
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-guides-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
+const GUIDES: Readonly<Record<string, string>> = {
+  groups: 'groups/README',
+  documents: 'integrations/yjs',
+  'file-sharing': 'groups/files',
+};
+
 /** The first code of a language in a guide, or below one of its headings: `groups#Roles`. */
 function codeIn(guide: string, language: string): string {
-  const [name, heading = ''] = guide.split('#');
-  const page = readFileSync(new URL(`../../docs/guides/${name}.md`, import.meta.url), 'utf8');
+  const [name = '', heading = ''] = guide.split('#');
+  const page = readFileSync(new URL(`../../docs/extensions/${GUIDES[name]}.md`, import.meta.url), 'utf8');
   const text = page.slice(page.indexOf(`# ${heading}`));
   return new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'ms').exec(text)?.[1] ?? '';
 }

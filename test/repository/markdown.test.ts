@@ -3,14 +3,19 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { parsePage, readPages, type Page } from '../support/markdown.ts';
-import { opensAsBeta } from '../support/parts.ts';
 import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();
 
 test('the pages include those at the top, in docs/ and in test/', () => {
   expect(pages.map(({ path }) => path)).toEqual(
-    expect.arrayContaining(['README.md', 'llms.txt', 'docs/README.md', 'docs/reference/cli.md', 'test/rules.md']),
+    expect.arrayContaining([
+      'README.md',
+      'llms.txt',
+      'docs/README.md',
+      'docs/extensions/command/README.md',
+      'test/rules.md',
+    ]),
   );
 });
 
@@ -136,15 +141,12 @@ describe('links', () => {
     const chapters = pages
       .filter(({ path }) => path.startsWith('docs/manual/'))
       .sort((one, other) => (one.path < other.path ? -1 : 1));
-    const pathsOf = (isBeta: boolean): string[] =>
-      chapters.flatMap((page) => (opensAsBeta(page) === isBeta ? page.path : []));
 
-    test('are numbered without a gap, in their names and their titles, with the core first', () => {
+    test('are numbered without a gap, in their names and their titles', () => {
       const numbers = chapters.map(({ path, headings }) =>
         [posix.basename(path), headings[0]!.title].map((text) => Number(/^\d*/.exec(text)![0])),
       );
       expect(numbers).toEqual(chapters.map((_, at) => [at, at]));
-      expect([...pathsOf(false), ...pathsOf(true)]).toEqual(chapters.map(({ path }) => path));
     });
 
     test('each end with a link to the next one', () => {
@@ -162,11 +164,9 @@ describe('links', () => {
       expect(terms).toEqual(['`mark`']);
     });
 
-    test.each(['docs/README.md', 'llms.txt'])("stand in %s in their order, the core's first", (path) => {
+    test.each(['docs/README.md', 'llms.txt'])('stand in %s in their order', (path) => {
       const linked = links.filter(({ from }) => from === path).map(({ to }) => to);
-      const [, later = ''] = linked.join().split(pathsOf(false).join());
-      expect(pathsOf(true)).not.toEqual([]);
-      expect(later.split(',')).toEqual(expect.arrayContaining(pathsOf(true)));
+      expect(linked.join()).toContain(chapters.map(({ path }) => path).join());
     });
   });
 

@@ -24,7 +24,7 @@ test('the npm package has the library and its documents, and nothing that only i
   });
   const [{ files, size }] = JSON.parse(listing) as [{ files: { path: string }[]; size: number }];
   const paths = files.map(({ path }) => path);
-  expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/reference/cli.md']));
+  expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/extensions/command/README.md']));
   expect(paths.filter((path) => /^(bench|build|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([
     'examples/lend/README.md',
     'examples/README.md',

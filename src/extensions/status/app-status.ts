@@ -51,8 +51,9 @@ export interface GossipStatus extends CoreStatus {
    * messages at their next visit, unless they have lost those devices, too. After a restore from an earlier release's
    * backup, with `outbox` and `tell: 'mutuals'`, they miss its plain messages until then: see
    * docs/concepts/compatibility.md#data-from-earlier-releases. A linked device also has it if the user's device
-   * list is too long for friends to verify (docs/known-issues.md). Any later device also counts the former friends who
-   * never knew it, while a withdrawal, an edit or a reply waits for them. `unconfirmed` leaves those out.
+   * list is too long for friends to verify. Any later device also counts the
+   * former friends who never knew it, while a withdrawal, an edit or a reply waits for them. `unconfirmed` leaves those
+   * out.
    * @beta
    */
   readonly unanswered?: number;
@@ -86,7 +87,7 @@ export interface AppStatus extends GossipStatus {
   /**
    * Turns `true` when the app has applied all that a peer or a keeper had for it, knows of nothing that it lacks, and
    * `changed$` has emitted. The app catches up anew after each start. The value stays `true` when the peer goes
-   * offline, and an offline friend may still have newer calls. docs/reference/gossip.md#appstatus has the special
+   * offline, and an offline friend may still have newer calls. docs/extensions/classes/reference.md has the special
    * cases.
    */
   readonly isCaughtUp: boolean;

@@ -1,7 +1,7 @@
 /**
  * `hearsay/yjs`: Yjs documents (CRDTs) that all members of a group replicate and store. Small updates are broadcast to
  * the members who are online. Anti-entropy delivers the rest, as it does for messages. See
- * docs/guides/documents.md.
+ * docs/extensions/integrations/yjs.md.
  */
 import * as Y from 'yjs';
 import { expectObject } from '../../base/argument-checks.ts';

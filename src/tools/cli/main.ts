@@ -1,4 +1,7 @@
-/** The `hearsay` CLI: parses the arguments, runs a command, and returns its exit code. See docs/reference/cli.md. */
+/**
+ * The `hearsay` CLI: parses the arguments, runs a command, and returns its exit code. See
+ * docs/extensions/command/README.md.
+ */
 import { Command, CommanderError } from 'commander';
 import { HearsayError, redact, type ErrorCode } from '../../base/errors.ts';
 import { packageVersion } from '../package-paths.ts';

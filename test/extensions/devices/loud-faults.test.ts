@@ -1,4 +1,4 @@
-/** The faults of several devices that stay (docs/known-issues.md) each tell somebody. */
+/** The faults of several devices that stay (docs/extensions/devices/known-issues.md) each tell somebody. */
 import { expect, test } from '@jest/globals';
 import '../../support/cheap-scrypt.ts';
 import type { NodeEvent } from '../../../src/index.ts';

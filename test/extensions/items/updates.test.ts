@@ -1,4 +1,7 @@
-/** The rows of the table "Items and replies" in docs/guides/changing-your-data.md, and the bounds on unread data. */
+/**
+ * The rows of the table "Items and replies" in docs/extensions/stores/changing-your-data.md, and the bounds on unread
+ * data.
+ */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks, withGossip, type RuledMark } from '../../../src/index.ts';

@@ -28,8 +28,11 @@ test('the manual has the sentence that each excuse quotes', () => {
 });
 
 test('a limit or a fault requires its report, or quotes a row of the silent losses', () => {
-  const issues = readFileSync(new URL('known-issues.md', DOCS), 'utf8');
-  const rows = issues.match(/^### Silent.*?(?=^#)/gms)?.join() ?? '';
+  const rows = readdirSync(DOCS, { recursive: true, encoding: 'utf8' })
+    .filter((page) => page.endsWith('known-issues.md'))
+    .flatMap((page) => readFileSync(new URL(page, DOCS), 'utf8').split(/^#+ /m))
+    .filter((section) => section.startsWith('Silent'))
+    .join();
   const silent = Object.entries({ ...EXCUSES, ...LAPSE_EXCUSES }).filter(([, excuse]) => isSilentLoss(excuse));
   expect(silent.filter(([, { manual }]) => !rows.includes(manual)).map(([name]) => name)).toEqual([]);
 });

@@ -27,7 +27,9 @@ function note(world: World, open: Open): void {
     if (said.by !== device && said.hasRoles) holders.set(said, (holders.get(said) ?? new Set<Device>()).add(device));
 }
 
-/** Whether no event excuses its loss: it falls into none of the gaps that docs/reference/membership.md lists. */
+/**
+ * Whether no event excuses its loss: it falls into none of the gaps that docs/extensions/groups/membership.md lists.
+ */
 function isPromised({ model }: World, said: Said, holder: Device): boolean {
   const { by, groupModel } = said;
   const barred = restricted.get(groupModel)!;

@@ -1,6 +1,6 @@
 /**
- * What follows from the changes of roles in groups of protocol v3, by the promises of docs/guides/groups.md. The last
- * change of a person decides their role, unless something in its epoch may have overruled it.
+ * What follows from the changes of roles in groups of protocol v3, by the promises of docs/extensions/groups/README.md.
+ * The last change of a person decides their role, unless something in its epoch may have overruled it.
  */
 import type { Inviters } from '../../../src/extensions/groups/group-types.ts';
 import type { MemberRole } from '../../../src/extensions/groups/membership/membership-log.ts';

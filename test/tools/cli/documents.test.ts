@@ -105,7 +105,10 @@ describe('the documents', () => {
       [...new Set(names)].filter((name) => name.startsWith('--') && name !== '--help').sort();
     expect(commands.length).toBeGreaterThan(10);
     for (const command of commands) {
-      const section = sectionIn(`docs/reference/${command === 'relay' ? 'relay' : 'cli'}.md`, `\`hearsay ${command}\``);
+      const section = sectionIn(
+        command === 'relay' ? 'docs/reference/relay.md' : 'docs/extensions/command/README.md',
+        `\`hearsay ${command}\``,
+      );
       const below = [...options.keys()].filter((path) => path.startsWith(`${command} `) && !path.endsWith(' help'));
       const real = [command, ...below].flatMap((path) => [...options.get(path)!]);
       const missing = below.filter((path) => !section.includes(`\`hearsay ${path}`));

@@ -84,8 +84,8 @@ describe('every command', () => {
     });
   }
 
-  test('docs/reference/cli.md names every command', async () => {
-    const page = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
+  test('docs/extensions/command/README.md names every command', async () => {
+    const page = readFileSync(new URL('../../../docs/extensions/command/README.md', import.meta.url), 'utf8');
     const { output } = await run(['--help']);
     const names = output.flatMap((text) => /^ {2}([a-z]+) /.exec(text)?.slice(1) ?? []);
     const topLevel = commands.filter((path) => path.length === 1).flat();

@@ -671,8 +671,8 @@ const inBrowser = (): void => {
     expect((await relations()).filter((relation) => relation !== 'leeche')).toEqual([]);
   });
 
-  test('what docs/guides/web-ui.md says shows an app, and a page for friends', async () => {
-    const guide = readFileSync(new URL('../../../docs/guides/web-ui.md', import.meta.url), 'utf8');
+  test('what docs/extensions/command/web-ui.md says shows an app, and a page for friends', async () => {
+    const guide = readFileSync(new URL('../../../docs/extensions/command/web-ui.md', import.meta.url), 'utf8');
     const recipes = [...guide.matchAll(/^```js\n(.*?)^```$/gms)].map(([, code = '']) => code);
     recipes.push(`
 import { createNode, wsTransport } from 'hearsay';

@@ -1,7 +1,7 @@
 /**
- * The part of a group's core that enforces roles (docs/guides/groups.md). It reports changes of roles to the app, and
- * keeps readers from writing. When the local user changes a role, `role-change-signer.ts` signs the statements, and
- * publishes them through the class in this file.
+ * The part of a group's core that enforces roles (docs/extensions/groups/README.md). It reports changes of roles to the
+ * app, and keeps readers from writing. When the local user changes a role, `role-change-signer.ts` signs the
+ * statements, and publishes them through the class in this file.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { MessageLog, MessageFields } from '../messages/message-log.ts';

@@ -1,4 +1,7 @@
-/** `simulateApp`: deterministic simulation of a user's app on many real nodes. See docs/guides/simulating.md. */
+/**
+ * `simulateApp`: deterministic simulation of a user's app on many real nodes. See
+ * docs/extensions/command/simulating.md.
+ */
 import { expectOptions } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import { seededRandom, type Random } from '../../../base/random.ts';

@@ -12,7 +12,7 @@ export type FriendGraph = readonly (readonly number[])[];
 
 /** The kinds of generated graph. `overlay` has no pals, only the neighbours in a topic's overlay. @beta */
 export const GRAPH_NAMES = ['small-world', 'holme-kim', 'regular', 'overlay'] as const;
-/** A kind of generated friend graph: see docs/reference/simulation.md#graphname. @beta */
+/** A kind of generated friend graph: see docs/extensions/command/simulating.md#graphname. @beta */
 export type GraphName = (typeof GRAPH_NAMES)[number];
 
 /** Share of the edges of a Watts-Strogatz graph that are rewired to a random node (our choice). */

@@ -50,7 +50,7 @@ async function waitAlone(world: World, wait: Wait, { hours, restart, cancels }: 
   await world.pass(3 * SECOND);
   if (cancels) {
     await world.try(device, () => device.node!.pals.uninvite(link));
-    // It does not recall a request that is on its way (docs/known-issues.md).
+    // It does not recall a request that is on its way.
     await world.pass(40 * SECOND);
   }
   if (restart === 'stop') await world.stop(device);
