@@ -6,6 +6,7 @@ import { Converter, IndexEvent, ReflectionKind } from 'typedoc';
 
 const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const INDEX = read('docs/README.md');
+const EXTENSIONS_INDEX = read('docs/extensions/README.md');
 const PROTOCOL_INDEX = read('docs/protocol/README.md');
 const EXTENSIONS_AT = INDEX.indexOf('\n## Extensions');
 /** The search multiplies an exact name of the API by ten, which a chapter's title must outweigh. */
@@ -61,12 +62,20 @@ function placeOf(name, folder) {
   if (name === 'docs/README') return { position: 0, group: 'none' };
   if (folder === 'protocol')
     return { position: INDEX.length + PROTOCOL_INDEX.indexOf(`](${posix.basename(name)}.md)`), group: 'Protocol' };
+  if (name.startsWith('docs/extensions/')) {
+    const at = EXTENSIONS_INDEX.lastIndexOf(`](${posix.relative('docs/extensions', name)}.md)`);
+    const heading = folder === 'extensions' ? 'Extensions' : headingAt(EXTENSIONS_INDEX, at);
+    return {
+      position: EXTENSIONS_AT + Math.max(at, 0) / EXTENSIONS_INDEX.length,
+      group: `${heading} (beta)`,
+      isBeta: true,
+    };
+  }
   const position = INDEX.indexOf(`](${posix.relative('docs', name)}.md)`);
-  if (position < 0) return { position: 1, group: 'none' };
-  const [, heading] = [...INDEX.slice(0, position).matchAll(/^#+ (.*)/gm)].at(-1);
-  const isBeta = INDEX.lastIndexOf('\n## ', position) === EXTENSIONS_AT;
-  return { position, group: isBeta ? `${heading} (beta)` : heading, isBeta };
+  return position < 0 ? { position: 1, group: 'none' } : { position, group: headingAt(INDEX, position) };
 }
+
+const headingAt = (text, position) => [...text.slice(0, position).matchAll(/^#+ (.*)/gm)].at(-1)[1];
 
 /** TypeDoc leaves inline code out of a heading's anchor. */
 function withPlainHeadings(parts) {

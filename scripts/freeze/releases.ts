@@ -1,4 +1,4 @@
-/** The commits whose stored data every later release opens. docs/concepts/compatibility.md has the same releases. */
+/** The commits whose stored data every later release opens. RELEASES.md has the same releases. */
 
 export interface Release {
   /** Names the folder of its fixtures. */

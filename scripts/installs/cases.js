@@ -172,7 +172,7 @@ export const cases = ({ file, git, commit }) => ({
     room: 'dist',
   },
   'Next.js': {
-    how: 'Use [`share`](../extensions/share/README.md#a-store) or `tabNode` in a client component.',
+    how: 'Use `tabNode` in a client component.',
     packages: ['next', 'react', 'react-dom'],
     files: {
       'note.mjs': NOTE,

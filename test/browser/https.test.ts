@@ -92,9 +92,9 @@ const inBrowser = (): void => {
     await tab.close();
   });
 
-  test('the program and the page in docs/guides/browsers.md talk, also after a reload, and a used link that somebody pastes says so', async () => {
-    const guide = readFileSync(new URL('../../docs/guides/browsers.md', import.meta.url), 'utf8');
-    const [, program = '', script = ''] = [...guide.matchAll(/^```js\n(.*?)^```$/gms)].map(([, code = '']) => code);
+  test('the program and the page in docs/extensions/groups/page.md talk, also after a reload, and a used link that somebody pastes says so', async () => {
+    const guide = readFileSync(new URL('../../docs/extensions/groups/page.md', import.meta.url), 'utf8');
+    const [program = '', script = ''] = [...guide.matchAll(/^```js\n(.*?)^```$/gms)].map(([, code = '']) => code);
     const site = await serve({ '/page.js': await bundle(script) }, tls);
     // Ports that are free here, and this host.
     writeFileSync(

@@ -21,11 +21,11 @@ test('the pages include those at the top, in docs/ and in test/', () => {
 
 test('only the table of releases names a commit', () => {
   const naming = pages.filter(({ prose }) => /`(?=\d*[a-f])[\da-f]{7,8}`/.test(prose));
-  expect(naming.map(({ path }) => path)).toEqual(['docs/concepts/compatibility.md']);
+  expect(naming.map(({ path }) => path)).toEqual(['RELEASES.md']);
 });
 
-test('only Compatibility, the changelog, the protocol and the baselines of benchmarks name a release', () => {
-  const mayName = /^(docs\/protocol\/|docs\/concepts\/compatibility|CHANGELOG|BENCHMARKS|test\/)/;
+test('only the table of releases, the changelog, the protocol and the baselines of benchmarks name a release', () => {
+  const mayName = /^(docs\/protocol\/|RELEASES|CHANGELOG|BENCHMARKS|test\/)/;
   // A number with a unit is a quantity.
   const release = /(?<![\w.-])0\.[1-9](?!\.?\d| (%|m?s\b|[kKMG]i?B))/;
   const naming = pages
@@ -179,9 +179,11 @@ describe('links', () => {
     expect(files.filter((each) => each.startsWith('!'))).toEqual(['!docs/pictures/page-moving.webp']);
   });
 
-  test('every document in docs/ is linked from the README, the index or docs/protocol', () => {
+  test('every document in docs/ is linked from the README or an index', () => {
     const linked = links
-      .filter(({ from }) => ['README.md', 'docs/README.md', 'docs/protocol/README.md'].includes(from))
+      .filter(({ from }) =>
+        ['README.md', 'docs/README.md', 'docs/extensions/README.md', 'docs/protocol/README.md'].includes(from),
+      )
       .map(({ to }) => to);
     const paths = pages.map(({ path }) => path);
     expect(paths.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual([]);

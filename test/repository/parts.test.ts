@@ -41,31 +41,29 @@ test('the table has the core, and then each extension as beta', () => {
 });
 
 describe('the pages', () => {
-  const index = pageAt('docs/README.md');
-  // An extension's pages are the rows of its table. The text around that table may point to the core.
-  const listed = rows.map(({ part }) => {
-    const lines = textUnder(index, part).split('\n');
-    const text = lines.filter((line) => part === CORE || line.startsWith('|')).join('\n');
-    return { part, paths: targetsIn(text, index.path) };
-  });
-  const partsOf = (path: string): string[] => {
-    const parts = listed.filter(({ paths }) => paths.includes(path)).map(({ part }) => part);
-    return parts.length > 0 ? parts : [partOfPath(path) ?? []].flat();
-  };
+  const index = pageAt('docs/extensions/README.md');
   // The pages on the source cover all parts, and the protocol has an index of its own.
-  const assigned = pages.filter(({ path }) => /^(examples\/|docs\/(?!README|internals\/|protocol\/))/.test(path));
+  const assigned = pages.filter(({ path }) =>
+    /^(examples\/|docs\/(?!README|internals\/|protocol\/|extensions\/[^/]*$))/.test(path),
+  );
 
-  test('the index has the parts in the order of the table', () => {
-    expect(index.headings.map(({ title }) => title).filter((title) => PARTS.includes(title))).toEqual(PARTS);
+  test('the index of the extensions has them in the order of the table, each with the pages of its folder', () => {
+    expect(index.headings.map(({ title }) => title).filter((title) => PARTS.includes(title))).toEqual(PARTS.slice(1));
+    for (const { part } of extensions) {
+      const own = assigned.filter(({ path }) => path.startsWith('docs/') && partOfPath(path) === part);
+      expect(targetsIn(textUnder(index, part), index.path)).toEqual(
+        expect.arrayContaining(own.map(({ path }) => path)),
+      );
+    }
   });
 
   test('each page belongs to one part', () => {
     expect(assigned.length).toBeGreaterThan(60);
-    expect(assigned.map(({ path }) => path).filter((path) => partsOf(path).length !== 1)).toEqual([]);
+    expect(assigned.map(({ path }) => path).filter((path) => partOfPath(path) === undefined)).toEqual([]);
   });
 
   test('the pages of the extensions, and no others, open by saying that they are beta', () => {
-    const wrong = assigned.filter((page) => opensAsBeta(page) === partsOf(page.path).includes(CORE));
+    const wrong = assigned.filter((page) => opensAsBeta(page) === (partOfPath(page.path) === CORE));
     expect(wrong.map(({ path }) => path)).toEqual([]);
   });
 

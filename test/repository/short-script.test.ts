@@ -40,7 +40,7 @@ test("the script's message arrives, and the messages that wait for the reader st
   await ann.app.publish('news', 'for the reader');
   const arrived = next(ann.app.received$);
   expect(await runScript(600_000)).toEqual({ code: 0, errors: '' });
-  expect((await arrived).data).toBe('The backup is done.');
+  expect((await arrived).data).toBe('The build is done.');
   const { app } = await start('data');
   expect((await next(app.received$)).data).toBe('for the reader');
 });

@@ -50,7 +50,7 @@ export interface GossipStatus extends CoreStatus {
    * On a restored device: the number of devices of the friends who have yet to add this one, if any. They get its
    * messages at their next visit, unless they have lost those devices, too. After a restore from an earlier release's
    * backup, with `outbox` and `tell: 'mutuals'`, they miss its plain messages until then: see
-   * docs/concepts/compatibility.md#data-from-earlier-releases. A linked device also has it if the user's device
+   * RELEASES.md#data-from-earlier-releases. A linked device also has it if the user's device
    * list is too long for friends to verify. Any later device also counts the
    * former friends who never knew it, while a withdrawal, an edit or a reply waits for them. `unconfirmed` leaves those
    * out.

@@ -1,4 +1,4 @@
-/** The recipe of docs/extensions/groups/full-groups.md, over real sockets and disks. */
+/** The recipe of docs/extensions/groups/README.md, over real sockets and disks. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ import { next as until } from '../../support/nodes.ts';
 
 type Recipe = (...given: unknown[]) => Promise<{ fresh: StateApp; links: { name: string; link: string }[] }>;
 
-const guide = readFileSync(new URL('../../../docs/extensions/groups/full-groups.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../../docs/extensions/groups/README.md', import.meta.url), 'utf8');
 const code = /async function startAfresh[^]*?\n}/.exec(guide)![0];
 const startAfresh = (compileFunction(`return ${code}`, ['withGossip']) as (wrap: unknown) => Recipe)(withGossip);
 

@@ -91,9 +91,11 @@ describe('the documents', () => {
     expect([...lines, ...scenarios.map((scenario) => `hearsay sim ${scenario}`)].flatMap(faultsOf)).toEqual([]);
   });
 
-  test('every option that docs/guides/migrating.md offers in place of those of p2pgossip exists', () => {
+  test('every option that docs/extensions/command/README.md offers in place of those of p2pgossip exists', () => {
     // The first column names the options of p2pgossip.
-    const named = optionsIn(sectionIn('docs/guides/migrating.md', 'The p2pgossip command').replace(/^\|[^|]*\|/gm, ''));
+    const named = optionsIn(
+      sectionIn('docs/extensions/command/README.md', 'The p2pgossip command').replace(/^\|[^|]*\|/gm, ''),
+    );
     const known = new Set([...options.values()].flatMap((each) => [...each]));
     expect(named.length).toBeGreaterThan(3);
     expect(named.filter((option) => !known.has(option))).toEqual([]);
@@ -105,10 +107,11 @@ describe('the documents', () => {
       [...new Set(names)].filter((name) => name.startsWith('--') && name !== '--help').sort();
     expect(commands.length).toBeGreaterThan(10);
     for (const command of commands) {
-      const section = sectionIn(
-        command === 'relay' ? 'docs/reference/relay.md' : 'docs/extensions/command/README.md',
-        `\`hearsay ${command}\``,
-      );
+      const section =
+        command === 'relay'
+          ? sectionIn('docs/reference/relay.md', '`hearsay relay`') +
+            sectionIn('docs/extensions/command/relay.md', 'Options and subcommands')
+          : sectionIn('docs/extensions/command/README.md', `\`hearsay ${command}\``);
       const below = [...options.keys()].filter((path) => path.startsWith(`${command} `) && !path.endsWith(' help'));
       const real = [command, ...below].flatMap((path) => [...options.get(path)!]);
       const missing = below.filter((path) => !section.includes(`\`hearsay ${path}`));
@@ -133,8 +136,8 @@ test.each([...HIDDEN, ...HIDDEN.map((name) => name.replaceAll('-', '_').replace(
   },
 );
 
-test('docs/guides/migrating.md lists every option of p2pgossip', () => {
-  const section = sectionIn('docs/guides/migrating.md', 'The p2pgossip command');
+test('docs/extensions/command/README.md lists every option of p2pgossip', () => {
+  const section = sectionIn('docs/extensions/command/README.md', 'The p2pgossip command');
   const old = [
     '--port',
     '-p',

@@ -71,7 +71,9 @@ test("with TLS and the guide's flags, a caller from a private address has the li
 });
 
 test('promtool accepts the alerts, and a relay exports each metric that they name', async () => {
-  const rows = guide.tables.find(({ rows: [headings] }) => headings?.[0] === 'expression')?.rows.slice(2) ?? [];
+  const rows = [...guide.tables, ...parsePage('store', read('docs/extensions/command/relay.md')).tables].flatMap(
+    ({ rows }) => (rows[0]?.[0] === 'expression' ? rows.slice(2) : []),
+  );
   const rules = rows.map(([cell = ''], at) => ({ alert: `Alert${at}`, expr: cell.replaceAll('`', '') }));
   execFileSync('promtool', [
     'check',

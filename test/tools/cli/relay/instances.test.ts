@@ -197,7 +197,10 @@ test('promtool accepts the metrics, and the reference lists each', async () => {
   const input = await relay.metrics();
   execFileSync('promtool', ['check', 'metrics'], { input });
   const names = Array.from(input.matchAll(/^# TYPE hearsay_relay_(?!max_)(\w+)/gm), ([, name]) => name);
-  const reference = readPages().find(({ path }) => path === 'docs/reference/relay.md')?.prose;
+  const reference = readPages('docs')
+    .filter(({ path }) => path.endsWith('/relay.md'))
+    .map(({ prose }) => prose)
+    .join();
   expect(names).toContain('queued_queries');
   for (const name of names) expect(reference).toContain(`\`${name}\``);
   await end(relay);
