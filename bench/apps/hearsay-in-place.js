@@ -19,7 +19,9 @@ export const member = friendsOf(hearsay, async (node, onMessage) => {
     inPlace: true,
     methods: { add: z.string() },
     reset: () => (list.lines = []),
+    existing: 'discard',
     snapshot: { save: () => list.lines, load: (lines) => (list.lines = lines) },
+    hops: 1,
   });
   await node.run('list', shared);
   return (line) => list.add(line);

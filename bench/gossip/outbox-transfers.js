@@ -102,7 +102,10 @@ async function come(name, relays) {
   const object = { add: (/** @type {string} */ row) => void rows.push(row) };
   const [chat, list] = await Promise.all([
     node.run('chat', withGossip({}, { marks })),
-    node.run('list', withGossip(object, { methods: { add: String }, reset: () => void rows.splice(0) })),
+    node.run(
+      'list',
+      withGossip(object, { methods: { add: String }, reset: () => void rows.splice(0), adopt: () => [], hops: 1 }),
+    ),
   ]);
   const say = (count = 1) => Promise.all(Array.from({ length: count }, () => chat.publish('line', text(900))));
   /** @type {unknown[]} */

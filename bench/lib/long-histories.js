@@ -35,7 +35,7 @@ export async function writeBoard(hearsay, node, changes) {
  * @param {Hearsay} hearsay @param {HearsayNode} node @param {number} days
  */
 export async function writeTyping({ withGossip }, node, days) {
-  const writer = withGossip({ [STATE_MARK]() {} }, { methods: { [STATE_MARK]: Object } });
+  const writer = withGossip({ [STATE_MARK]() {} }, { methods: { [STATE_MARK]: Object }, hops: 1 });
   const app = await node.run(NAME, writer, { in: await node.group(NAME) });
   const log = (/** @type {string} */ text) => app.poke(STATE_MARK, { id: hash(text), at: 0, of: 1, text });
   await log(defaultsFor(new Tree(), { cards: [] }).text);

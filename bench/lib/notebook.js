@@ -27,7 +27,7 @@ export function notebookOf({ withGossip }, rules = {}) {
     const card = { id, body: change(data.cards[at]?.body ?? '') };
     state.set({ cards: at === -1 ? [...data.cards, card] : data.cards.with(at, card) });
   };
-  return { state, write, agent: withGossip({}, { state, text: ['cards.*.body'], ...rules }) };
+  return { state, write, agent: withGossip({}, { state, text: ['cards.*.body'], hops: 1, ...rules }) };
 }
 
 /** @param {readonly object[]} cards */

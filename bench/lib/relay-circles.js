@@ -14,7 +14,10 @@ async function startUser(url) {
     items: /** @type {string[]} */ ([]),
     add: (/** @type {string} */ item) => void list.items.push(item),
   };
-  const app = await node.run('list', withGossip(list, { methods: { add: String }, reset: () => (list.items = []) }));
+  const app = await node.run(
+    'list',
+    withGossip(list, { methods: { add: String }, reset: () => (list.items = []), adopt: () => [], hops: 1 }),
+  );
   return { node, list, app };
 }
 

@@ -52,7 +52,7 @@ class Device {
       initial: { cards: [] },
       immutable: true,
     };
-    const agent = library.withGossip(store, { state, ...this.rules });
+    const agent = library.withGossip(store, { state, hops: 1, ...this.rules });
     const { layer } = agent.wrapped.layered.target;
     const { start } = layer;
     layer.start = (/** @type {any} */ bowl, /** @type {unknown} */ calls) => {

@@ -22,7 +22,10 @@ async function msPerEdit(size, kind) {
   const state = { ...zustandState({ cards: [] })(store), immutable: kind === 'immutable: true' };
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-state-'));
   const node = await createNode({ dir, listen: false });
-  const app = await node.run('board', withGossip(store, { state, schemas: { 'cards.*': card }, existing: 'share' }));
+  const app = await node.run(
+    'board',
+    withGossip(store, { state, schemas: { 'cards.*': card }, existing: 'share', hops: 1 }),
+  );
   const rounds = [];
   for (let round = 0; round < ROUNDS; round += 1) {
     const start = process.cpuUsage();

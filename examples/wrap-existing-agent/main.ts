@@ -11,7 +11,8 @@ import { Tips } from './tips.ts';
 const methods = { add: z.object({ film: z.string() }) };
 
 function share(node: HearsayNode, tips: Tips): Promise<ObjectApp<typeof methods>> {
-  return node.run('tips', withGossip(tips, { methods, reset: () => tips.clear(), hops: 2 }));
+  const adopt = () => tips.list().map((film) => ['add', { film }] as const);
+  return node.run('tips', withGossip(tips, { methods, reset: () => tips.clear(), adopt, hops: 2 }));
 }
 
 export async function main(print: (line: string) => void): Promise<void> {

@@ -56,7 +56,7 @@ export interface List {
 
 /** A wrapped object, from 0.3 on. The one named `bare` has no `snapshot`. */
 export async function runList(
-  { withGossip }: Library,
+  library: Library,
   node: HearsayNode,
   name: string,
   group?: Group,
@@ -69,9 +69,18 @@ export async function runList(
     applied += 1;
   };
   const snapshot = { save: () => items, load: (saved: string[]) => void (items = saved) };
-  const shared = withGossip(
+  // The earliest releases have neither `args` nor `adopt`.
+  const earlier = Object.hasOwn(library, 'args') && { adopt: () => [] };
+  const shared = library.withGossip(
     { add },
-    { methods: { add: String }, reset: () => (items = []), ...(name !== 'bare' && { snapshot }), ...options },
+    {
+      methods: { add: String },
+      reset: () => (items = []),
+      hops: 1,
+      ...earlier,
+      ...(name !== 'bare' && { snapshot }),
+      ...options,
+    },
   );
   const app = await (group === undefined ? node.run(name, shared) : node.run(name, shared, { in: group }));
   return {
@@ -155,7 +164,7 @@ export async function runBoard(
   };
   const shared = withGossip(
     {},
-    { state: { get: () => board, set, subscribe, initial }, counters: ['moves'], ...options },
+    { state: { get: () => board, set, subscribe, initial }, counters: ['moves'], hops: 1, ...options },
   );
   const app = await (group === undefined ? node.run(name, shared) : node.run(name, shared, { in: group }));
   return {

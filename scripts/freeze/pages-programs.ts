@@ -53,8 +53,8 @@ export const TABS_PAGE = `
     const tab = tabNode({ dir: 'ann', name: 'Ann' });
     const snapshot = { save: () => list.items, load: (items) => void (list.items = [...items]) };
     apps = [
-      tab.run('store', withGossip({}, { state: { get: () => state, set, subscribe, initial }, counters: ['count'] })),
-      tab.run('list', withGossip(list, { inPlace: true, methods: { add: String }, reset: () => (list.items = []), snapshot })),
+      tab.run('store', withGossip({}, { state: { get: () => state, set, subscribe, initial }, counters: ['count'], hops: 1 })),
+      tab.run('list', withGossip(list, { inPlace: true, methods: { add: String }, reset: () => (list.items = []), snapshot, adopt: () => [], hops: 1 })),
     ];
     await Promise.all(apps.map((app) => app.ready));
   };

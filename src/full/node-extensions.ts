@@ -18,6 +18,7 @@ import { GroupManager, type GroupManagerPort, type WaitingJoin } from '../extens
 import type { StandingPoke } from '../extensions/outbox/outbox-port.ts';
 import type { Outbox } from '../extensions/outbox/outbox.ts';
 import type { LayeredWrappedObject } from '../extensions/replicas/layer/layered-object.ts';
+import { expectStatedHops } from '../extensions/replicas/object/stated-hops.ts';
 import type { AppStart, OpenedOutbox, CorePort, ExtensionsPart } from '../node/root/extensions-part.ts';
 import type { PalsEvent } from '../pals/core/types.ts';
 import type { SavedInvite, Verdict } from '../pals/invite-table.ts';
@@ -258,7 +259,9 @@ export class NodeExtensions implements ExtensionsPart {
     const inGroup = async (group: unknown): Promise<App> =>
       (await loadInGroup()).runInGroup(port, name, agent, events, group);
     const outsideGroups = agent.onRumor === undefined ? () => this.#runPlain(name, amongFriends) : amongFriends;
-    const start = options !== undefined && 'in' in options ? () => inGroup(options.in) : outsideGroups;
+    const isInGroup = options !== undefined && 'in' in options;
+    if (!isInGroup) expectStatedHops(agent);
+    const start = isInGroup ? () => inGroup(options.in) : outsideGroups;
     const layered = (traitsOf(agent).wrapped as LayeredWrappedObject | undefined)?.layered;
     if (layered === undefined) return start();
     const layeredPort = { ...port, our: port.identity.id, random: secureRandom, finishers: this.#finishers, events };

@@ -37,6 +37,7 @@ import {
   type ObjectRules,
   type CheckedObject,
 } from '../extensions/replicas/object/options.ts';
+import { withReach } from '../extensions/replicas/object/stated-hops.ts';
 import type { SharingOptions, TargetOf } from '../wrapper/option-types.ts';
 import type { EventsOptions, GossipOptions, OptionsOf } from './gossip-options.ts';
 import { stateForm } from '../extensions/replicas/state/state-form.ts';
@@ -60,7 +61,8 @@ export function withGossip<const E extends EventSchemas, Shapes = unknown, Prese
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, or `HEARSAY_BAD_DATA` naming a value that cannot be shared
  * @beta
  * @example
- * const app = await node.run('board', withGossip(useBoard, { state: zustandState(['columns']), existing: 'share' }));
+ * const shared = withGossip(useBoard, { state: zustandState(['columns']), existing: 'share' });
+ * const app = await node.run('board', shared, { in: group });
  */
 export function withGossip<T extends object, State>(store: T, options: StateOptions<T, State>): GossipStore;
 /**
@@ -69,7 +71,9 @@ export function withGossip<T extends object, State>(store: T, options: StateOpti
  * @beta
  * @example
  * const methods = { set: args(z.string(), z.number()) };
- * await node.run('stock', withGossip(stock, { methods, reset: () => stock.clear(), inPlace: true }));
+ * const adopt = () => [...stock].map((entry) => ['set', ...entry]);
+ * const shared = withGossip(stock, { methods, reset: () => stock.clear(), adopt, inPlace: true });
+ * await node.run('stock', shared, { in: group });
  * stock.set('milk', 2);
  */
 export function withGossip<
@@ -85,7 +89,8 @@ export function withGossip<
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the field, the rule and the value
  * @beta
  * @example
- * const shared = withGossip(tips, { methods: { add: z.string() }, reset: () => tips.clear(), hops: 2 });
+ * const adopt = () => tips.list().map((film) => ['add', film] as const);
+ * const shared = withGossip(tips, { methods: { add: z.string() }, reset: () => tips.clear(), adopt, hops: 2 });
  * const app = await node.run('tips', shared);
  * await app.call.add('Stalker');
  */
@@ -180,7 +185,7 @@ export function wrapObject(target: CheckedObject, sharing: SharingOptions): Agen
   const { agent, marks, wrapped } = objectAgent(target);
   const object: ObjectPart = {
     target,
-    wrapped,
+    wrapped: withReach(wrapped, sharing),
     needsAuthors: needsAuthors(target),
     isLogged: target.replay,
     begin(inner, code, bowl) {

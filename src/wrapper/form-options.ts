@@ -23,8 +23,8 @@ const FORMS: Readonly<Record<FormName, readonly string[]>> = {
     'version',
     'migrations',
   ],
-  methods: ['methods', 'reset', 'snapshot', 'adopt', 'replay', 'by'],
-  inPlace: ['methods', 'reset', 'snapshot', 'adopt', 'digest', 'by'],
+  methods: ['methods', 'reset', 'snapshot', 'adopt', 'existing', 'replay', 'by'],
+  inPlace: ['methods', 'reset', 'snapshot', 'adopt', 'existing', 'digest', 'by'],
 };
 
 /**

@@ -352,13 +352,19 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
     ];
   },
   'a wrapped object': async ({ node }) => [
-    await node.run('set', hearsay.withGossip(new Set<string>(), { methods: { add: String } })),
+    await node.run('set', hearsay.withGossip(new Set<string>(), { methods: { add: String }, hops: 1 })),
     sharingApp,
   ],
   'an object in place': async ({ node }) => [
     await node.run(
       'set',
-      hearsay.withGossip(new Set<string>(), { methods: { add: z.string() }, reset: () => 0, inPlace: true }),
+      hearsay.withGossip(new Set<string>(), {
+        methods: { add: z.string() },
+        reset: () => 0,
+        existing: 'discard',
+        inPlace: true,
+        hops: 1,
+      }),
     ),
     { ...sharingApp, saved: [] },
   ],
@@ -367,7 +373,7 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
     { ...sharingApp, ...itemsApp, peek: [optional('text')], publish: [required('note'), note, optional()] },
   ],
   'the calls of a wrapped object': async ({ node }) => [
-    (await node.run('set', hearsay.withGossip(new Set<string>(), { methods: { add: z.string() } }))).call,
+    (await node.run('set', hearsay.withGossip(new Set<string>(), { methods: { add: z.string() }, hops: 1 }))).call,
     { add: [note] },
   ],
   marks: async ({ node }) => {

@@ -47,8 +47,8 @@ export const PAGE = `
     const own = store;
     const snapshot = { save: () => own.getState(), load: (state) => own.setState(state) };
     const shared = form === 'state'
-      ? withGossip(own, { state: zustandState(['items', 'count']), counters: ['count'], existing: 'share' })
-      : withGossip(list, { inPlace: true, methods: { add: String }, reset: () => own.setState(empty()), snapshot, adopt: () => own.getState().items.map((item) => ['add', item]) });
+      ? withGossip(own, { state: zustandState(['items', 'count']), counters: ['count'], existing: 'share', hops: 1 })
+      : withGossip(list, { inPlace: true, methods: { add: String }, reset: () => own.setState(empty()), snapshot, adopt: () => own.getState().items.map((item) => ['add', item]), hops: 1 });
     globalThis.tab = tabNode({ dir, name: 'Ann', ...(loadsLate && { limits: { handlerTimeoutMs: 2000 } }) });
     globalThis.app = tab.run('list', shared, group ? { in: group } : {});
     app.events$.subscribe(({ name, error }) => events.push(name + ' ' + error?.message));
@@ -127,8 +127,14 @@ export async function friend({ form, group }: Setup) {
   };
   const shared =
     form === 'state'
-      ? withGossip(store, { state: zustandState(['items', 'count']), counters: ['count'] })
-      : withGossip(list, { inPlace: true, methods: { add: String }, reset: () => store.setState(empty()) });
+      ? withGossip(store, { state: zustandState(['items', 'count']), counters: ['count'], hops: 1 })
+      : withGossip(list, {
+          inPlace: true,
+          methods: { add: String },
+          reset: () => store.setState(empty()),
+          existing: 'discard',
+          hops: 1,
+        });
   const startAt = async (listen: string) => {
     const own = await createNode({ ...options, listen, transports: [wsTransport({ origins: ['*'] })] });
     nodes.push(own);

@@ -28,7 +28,7 @@ const PAGE = `
   globalThis.join = async (link) => {
     document.fonts.add(await new FontFace('Text', 'url(data:font/woff2;base64,${readFileSync(FONT, 'base64')})').load());
     const node = await createNode({ dir: 'ann' });
-    await node.run('card', withGossip(useCard, { state: zustandState(['card']) }));
+    await node.run('card', withGossip(useCard, { state: zustandState(['card']), hops: 1 }));
     await node.pals.redeem(link);
     flushSync(() => createRoot(document.body).render(createElement(Title)));
     document.querySelector('input').focus();
@@ -54,7 +54,7 @@ const chromium = await findChromium();
   });
   try {
     const store = createStore(() => ({ card: { title: 'milk', note: '' } }));
-    const app = await bob.run('card', withGossip(store, { state: zustandState(['card']) }));
+    const app = await bob.run('card', withGossip(store, { state: zustandState(['card']), hops: 1 }));
     const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
     await tab.run((link) => join(link), await bob.pals.invite());
     const shown = [];

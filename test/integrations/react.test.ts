@@ -14,8 +14,8 @@ import { List } from '../extensions/replicas/object/shared.ts';
 test('`useApp` shows our calls and those of a friend, although each read makes a new array', async () => {
   const network = new TestNetwork();
   const [ann, bob, list] = [await network.node('ann'), await network.node('bob'), new List()];
-  const atAnn = await ann.run('list', withGossip(list, { methods: { add: String } }));
-  const atBob = await bob.run('list', withGossip(new List(), { methods: { add: String } }));
+  const atAnn = await ann.run('list', withGossip(list, { methods: { add: String }, hops: 1 }));
+  const atBob = await bob.run('list', withGossip(new List(), { methods: { add: String }, hops: 1 }));
   await befriend(ann, bob);
   const page = await render(createElement(() => useApp(atAnn, () => list.items).join()));
   await act(() => atAnn.call.add('milk'));
@@ -27,7 +27,9 @@ test('`useApp` shows our calls and those of a friend, although each read makes a
 
 test('a component that memoises on the result of `useApp` shows data that were mutated in place', async () => {
   const board = { columns: [{ cards: ['milk'] }], add: (card: string) => board.columns[0]!.cards.push(card) };
-  const app = await (await new TestNetwork().node('ann')).run('board', withGossip(board, { methods: { add: String } }));
+  const app = await (
+    await new TestNetwork().node('ann')
+  ).run('board', withGossip(board, { methods: { add: String }, hops: 1 }));
   const Cards = (): string => {
     const { cards } = useApp(app, () => board.columns)[0]!;
     return useMemo(() => cards.join(), [cards]);
@@ -40,7 +42,7 @@ test('a component that memoises on the result of `useApp` shows data that were m
 
 test('`useStatus` follows the status of an app', async () => {
   const ann = await new TestNetwork().node('ann');
-  const app = await ann.run('list', withGossip(new List(), { methods: { add: String } }));
+  const app = await ann.run('list', withGossip(new List(), { methods: { add: String }, hops: 1 }));
   const page = await render(createElement(() => String(useStatus(app).unconfirmed)));
   expect(page.element.textContent).toBe('0');
   await act(

@@ -53,7 +53,7 @@ test.each(Object.entries(APPS))('with the recipe for %s, views follow concurrent
   const nodes = [await network.node('ann'), await network.node('bob')] as const;
   const stores = nodes.map((_node, at) => make((todos) => (views[at] = todos)));
   const apps = await Promise.all(
-    stores.map((store, at) => nodes[at]!.run('app', withGossip(store, { state: store.state }))),
+    stores.map((store, at) => nodes[at]!.run('app', withGossip(store, { state: store.state, hops: 1 }))),
   );
   await befriend(...nodes);
   for (const length of [2, 4]) {
@@ -66,7 +66,7 @@ test.each(Object.entries(APPS))('with the recipe for %s, views follow concurrent
 const UNDOABLE = {
   async zundo(node: HearsayNode) {
     const store = createStore(temporal(() => ({ todos: [] as Todos })));
-    const app = await node.run('app', withGossip(store, { state: zustandState(['todos']) }));
+    const app = await node.run('app', withGossip(store, { state: zustandState(['todos']), hops: 1 }));
     recipe('zundo', { store, app }, 'undefined');
     const history = () => store.temporal.getState();
     return {
@@ -83,7 +83,10 @@ const UNDOABLE = {
     const [reducer, app] = [combineReducers({ board: undoable(todos) }), {} as StateApp];
     const sharedUndo = recipe('redux-undo', { ActionTypes, app }, 'sharedUndo');
     const store = configureStore({ reducer, middleware: (defaults) => defaults().concat(sharedUndo) });
-    Object.assign(app, await node.run('app', withGossip(store, { state: reduxState(reducer, ['board.present']) })));
+    Object.assign(
+      app,
+      await node.run('app', withGossip(store, { state: reduxState(reducer, ['board.present']), hops: 1 })),
+    );
     return {
       app,
       todos: () => store.getState().board.present,

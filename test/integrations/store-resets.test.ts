@@ -70,8 +70,8 @@ test('a store of numbers is reset by its initial state, and not by a count that 
   const { world, ann, bob, run } = await pairIn('in a group');
   const [hers, his] = [0, 1].map(() => createStore(() => ({ count: 0, tags: [] })));
   const [app] = [
-    await run(bob, withGossip(his!, { state: zustandState(['count', 'tags']) })),
-    await run(ann, withGossip(hers!, { state: zustandState(['count', 'tags']) })),
+    await run(bob, withGossip(his!, { state: zustandState(['count', 'tags']), hops: 1 })),
+    await run(ann, withGossip(hers!, { state: zustandState(['count', 'tags']), hops: 1 })),
   ];
   for (const count of [1, 0, 2]) {
     his!.setState({ count });

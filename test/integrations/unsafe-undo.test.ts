@@ -20,10 +20,10 @@ async function warningsOf(agent: GossipStore) {
 
 test('a store with zundo gets one warning, and a store without it none', async () => {
   const [state, empty] = [zustandState(['cards']), () => ({ cards: [] })];
-  expect(await warningsOf(withGossip(createStore(temporal(empty)), { state }))).toEqual([
+  expect(await warningsOf(withGossip(createStore(temporal(empty)), { state, hops: 1 }))).toEqual([
     expect.stringMatching(/^zundo .*app\.undo\(\)/),
   ]);
-  expect(await warningsOf(withGossip(createStore(empty), { state }))).toEqual([]);
+  expect(await warningsOf(withGossip(createStore(empty), { state, hops: 1 }))).toEqual([]);
 });
 
 test.each<[string, Reducer, string, number]>([
@@ -32,6 +32,10 @@ test.each<[string, Reducer, string, number]>([
   ['with a shared history', combineReducers({ board: undoable(board) }), 'board', 1],
   ['around a local slice', combineReducers({ board, draft: undoable(board) }), 'board', 0],
 ])('redux-undo %s is warned of only if it can restore shared data', async (_, reducer, field, count) => {
-  const agent = withGossip(configureStore({ reducer }), { state: reduxState(reducer, [field]), existing: 'share' });
+  const agent = withGossip(configureStore({ reducer }), {
+    state: reduxState(reducer, [field]),
+    existing: 'share',
+    hops: 1,
+  });
   expect(await warningsOf(agent)).toEqual(Array(count).fill(expect.stringMatching(/^redux-undo .*app\.undo\(\)/)));
 });

@@ -31,7 +31,7 @@ test('a slow wrapped object has `lagged` with the count of the calls that it mis
   const network = new TestNetwork();
   const [ann, bob] = [await network.node('ann'), await network.node('bob', { limits })];
   const { heard, handle, release, done } = slowHandler();
-  const options = { methods: { add: z.string() }, replay: false };
+  const options = { methods: { add: z.string() }, replay: false, hops: 1 };
   const atAnn = await ann.run('photos', withGossip({ add: (_text: string): void => undefined }, options));
   const atBob = await bob.run('photos', withGossip({ add: (text: string) => handle(text) }, options));
   const lagged = eventsOf(atBob, 'lagged');

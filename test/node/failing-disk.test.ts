@@ -32,7 +32,10 @@ function fail(store: unknown): () => void {
 test('a call that the disk did not take is taken back from the object', async () => {
   const clock = new ManualClock(Date.now());
   const [node, items] = [await new TestNetwork().node('ann', { clock }), new Set<string>()];
-  const app = await node.run('items', withGossip(items, { methods: { add: z.string() }, reset: () => items.clear() }));
+  const app = await node.run(
+    'items',
+    withGossip(items, { methods: { add: z.string() }, reset: () => items.clear(), adopt: () => [], hops: 1 }),
+  );
   await app.call.add('kept');
   const repair = fail(node.remains.store);
   await expect(app.call.add('lost')).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });

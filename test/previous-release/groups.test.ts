@@ -57,7 +57,11 @@ describe.each(BOTH_ROLES)('a group that Ann founds on %s, with members on the ot
     const lists = [];
     for (const [{ node, release }, group] of [[ann, atAnn] as const, [bob, atBob] as const]) {
       const list = { items: [] as string[], add: (item: string) => void list.items.push(item) };
-      const wrapped = release.withGossip(list, { methods: { add: String }, reset: () => void (list.items = []) });
+      const wrapped = release.withGossip(list, {
+        methods: { add: String },
+        reset: () => void (list.items = []),
+        adopt: () => [],
+      });
       const app = await network.until(node.run('list', wrapped, { in: group }));
       await network.settle(app.call.add(`from ${node.name}`));
       lists.push(list);

@@ -101,7 +101,7 @@ test('the history of a chat is readable after the node has closed', async () => 
 
 test("where logs stay in RAM, a group's apps have room for 200,000 small calls before the warning", async () => {
   const node = await new TestNetwork().node('Ann');
-  const shared = today.withGossip({ add: () => undefined }, { methods: { add: String } });
+  const shared = today.withGossip({ add: () => undefined }, { methods: { add: String }, hops: 1 });
   const app = await node.run('list', shared, { in: await node.group('trip') });
   await app.call.add('x'.repeat(55));
   expect(app.storage.maxBytes).toBe(96 * 2 ** 20);

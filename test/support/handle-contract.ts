@@ -19,14 +19,18 @@ const publish = (app: Handle) => (app.publish as (...given: unknown[]) => Promis
 const call = (app: Handle) => (app.call as { add(item: string): Promise<unknown> }).add('milk');
 const saved = (app: Handle) => (app.saved as () => Promise<void>)();
 
-/** It has data that its first `reset` erases. */
 function list() {
-  const object = { items: ['earlier'], add: (item: string) => void object.items.push(item) };
-  const options = { methods: { add: String }, reset: () => void (object.items = []) };
+  const object = { items: [] as string[], add: (item: string) => void object.items.push(item) };
+  const options = {
+    methods: { add: String },
+    reset: () => void (object.items = []),
+    existing: 'discard' as const,
+    hops: 1,
+  };
   return { object, options, count: () => object.items.length };
 }
 
-/** Each form, with the event that its first start emits here. */
+/** Each form, with the event that its first start emits here, if any. */
 export const FORMS: Record<string, { readonly startEvent?: string; wrap(): Wrapped }> = {
   marks: {
     wrap: () => ({
@@ -36,17 +40,15 @@ export const FORMS: Record<string, { readonly startEvent?: string; wrap(): Wrapp
   },
   events: { wrap: () => ({ agent: withGossip(new Subject<never>(), { events: { add: String } }), change: publish }) },
   methods: {
-    startEvent: 'state-replaced',
     wrap: ({ object, options, count } = list()) => ({ agent: withGossip(object, options), change: call, count }),
   },
   'methods without replay': {
     wrap: ({ object } = list()) => ({
-      agent: withGossip(object, { methods: { add: String }, replay: false }),
+      agent: withGossip(object, { methods: { add: String }, replay: false, hops: 1 }),
       change: call,
     }),
   },
   inPlace: {
-    startEvent: 'state-replaced',
     wrap: ({ object, options, count } = list()) => ({
       agent: withGossip(object, { ...options, inPlace: true }),
       change: (app) => (object.add('milk'), saved(app)),
@@ -56,7 +58,7 @@ export const FORMS: Record<string, { readonly startEvent?: string; wrap(): Wrapp
   state: {
     startEvent: 'unknown-path',
     wrap: (store = createStore(() => ({ count: 0 }))) => ({
-      agent: withGossip(store, { state: zustandState(['count']), counters: ['misspelt'] }),
+      agent: withGossip(store, { state: zustandState(['count']), counters: ['misspelt'], hops: 1 }),
       change: (app) => (store.setState(({ count }) => ({ count: count + 1 })), saved(app)),
       count: () => store.getState().count,
     }),

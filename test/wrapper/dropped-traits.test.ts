@@ -56,7 +56,12 @@ test('a wrapper that keeps the public field `wrapped`, and no traits, keeps the 
     Promise.all(
       nodes.map((node, at) => {
         const list = lists[at]!;
-        const agent = withGossip(list, { methods: { add: String }, reset: () => list.clear() });
+        const agent = withGossip(list, {
+          methods: { add: String },
+          reset: () => list.clear(),
+          adopt: () => [],
+          hops: 1,
+        });
         return node.run('list', publicOnly(agent) as typeof agent);
       }),
     ),

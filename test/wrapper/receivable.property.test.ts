@@ -118,7 +118,11 @@ test('items, replies, calls and groups reject such data, and name the field', as
   const marks = defineMarks({ offer: { schema: Note, key: 'id', ttlMs: 60_000 }, answer: Note });
   const items = await node.run('items', withGossip({}, { marks }));
   await items.publish('offer', { id: 'tent', due: 'Monday' });
-  const shared = () => withGossip({ add(_note: unknown): void {} }, { methods: { add: Note }, reset: () => undefined });
+  const shared = () =>
+    withGossip(
+      { add(_note: unknown): void {} },
+      { methods: { add: Note }, reset: () => undefined, adopt: () => [], hops: 1 },
+    );
   const group = await people.until(node.group('notes', { schema: Note }));
   const calls = await node.run('calls', shared());
   const callsThere = await people.until(node.run('calls', shared(), { in: group }));

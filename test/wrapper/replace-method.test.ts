@@ -11,7 +11,17 @@ interface Lines {
 
 describe.each<[string, (object: Lines) => Agent]>([
   ['handlers', (object) => withGossip(handlers(object, { line: 'announce' }), { events: { line: String } })],
-  ['inPlace', (object) => withGossip(object, { methods: { announce: String }, reset: () => undefined, inPlace: true })],
+  [
+    'inPlace',
+    (object) =>
+      withGossip(object, {
+        methods: { announce: String },
+        reset: () => undefined,
+        existing: 'discard',
+        inPlace: true,
+        hops: 1,
+      }),
+  ],
 ])('under `%s`', (_, wrap) => {
   afterEach(() => configure({ safeDescriptors: true }));
 

@@ -36,7 +36,7 @@ export function editorsOf(hearsay, { zustandState }) {
     const state = zustandState(['lines']);
     await node.run(
       'list',
-      hearsay.withGossip(store, { state, schemas: { 'lines.*': shape.schema }, existing: 'share' }),
+      hearsay.withGossip(store, { state, schemas: { 'lines.*': shape.schema }, existing: 'share', hops: 1 }),
     );
     return (line) => store.setState(({ lines }) => ({ lines: shape.add(lines, line) }));
   });

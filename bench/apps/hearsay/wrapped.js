@@ -42,7 +42,10 @@ export function wrappedList({ withGossip }, onMessage, maxLines = Infinity) {
     onMessage(line);
   };
   const snapshot = { save: () => lines, load: (/** @type {string[]} */ saved) => void (lines = saved) };
-  return withGossip({ add }, { methods: { add: z.string() }, reset: () => (lines = []), snapshot });
+  return withGossip(
+    { add },
+    { methods: { add: z.string() }, reset: () => (lines = []), adopt: () => [], snapshot, hops: 1 },
+  );
 }
 
 /** @param {Hearsay} hearsay @param {number} [maxLines] */

@@ -13,5 +13,8 @@ const card = z.object({ id: z.string(), title: z.string(), column: z.string(), d
 export function sharedBoard({ withGossip, zustandState }, options, immutable = false) {
   const store = createStore(() => ({ cards: /** @type {readonly Card[]} */ ([]), note: '' }));
   const state = { ...zustandState({ cards: [], note: '' })(store), immutable };
-  return { store, shared: withGossip(store, { state, schemas: { 'cards.*': card }, existing: 'share', ...options }) };
+  return {
+    store,
+    shared: withGossip(store, { state, schemas: { 'cards.*': card }, existing: 'share', hops: 1, ...options }),
+  };
 }

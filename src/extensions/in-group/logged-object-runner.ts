@@ -78,7 +78,7 @@ export class LoggedObjectRunner implements GroupRun {
     const isFirst = arm === 'onInit';
     const adopt = (): MaybePromise =>
       andThen(isFirst ? this.#saveAdopted(bowl) : undefined, () => this.#appendAdopted(bowl));
-    return andThen(this.#replica.start(isFirst, bowl, adopt), (effects) => {
+    return andThen(this.#replica.start(bowl, adopt), (effects) => {
       this.#tellDropped([]);
       return bowl.saved.has(ADOPTED) ? [forget(ADOPTED), ...effects, ...this.#generated.warnings()] : effects;
     });

@@ -39,7 +39,6 @@ export type ExtensionEventName =
   | 'slow-replay'
   | 'snapshot-failed'
   | 'state-replaced'
-  | 'state-unseen'
   | 'trust-not-shared'
   | 'unknown-path'
   | 'unrecovered'

@@ -28,7 +28,7 @@ test('a node, its friends, groups and apps have only what their types name', asy
   expect(namesOf(gossiping).join(' ')).toBe(
     'changed$ close config$ configure ended$ events$ explain items items$ name peek poke publish published$ received$ relayed$ remove replies replies$ reply status status$ trace$ watch withdraw',
   );
-  const object = await node.run('set', withGossip(new Set<string>(), { methods: { add: String } }));
+  const object = await node.run('set', withGossip(new Set<string>(), { methods: { add: String }, hops: 1 }));
   expect(namesOf(object).join(' ')).toBe(
     'call changed$ close config$ configure events$ explain name peek poke published$ received$ relayed$ status status$ trace$ watch',
   );

@@ -39,7 +39,7 @@ window.start = async ({ through, hasStun }) => {
       : { bootstrap: ['wss://${DAN}:7700'] }),
   });
   const list = { items: [], add: (item) => list.items.push(item) };
-  const app = await node.run('list', withGossip(list, { methods: { add: String }, reset: () => (list.items = []) }));
+  const app = await node.run('list', withGossip(list, { methods: { add: String }, reset: () => (list.items = []), existing: 'discard', hops: 1 }));
   window.invite = () => node.pals.invite();
   window.redeem = (link) => node.pals.redeem(link);
   window.goesDirect = (friend, ms) => until(() => node.links().some((link) => link.peer === friend && !link.isCarried), ms);

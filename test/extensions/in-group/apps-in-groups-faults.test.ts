@@ -15,7 +15,12 @@ async function listAt(world: Timed, { node, trip }: Device, hasSnapshot = false)
     state.applied += 1;
   };
   const snapshot = { save: () => state.items, load: (items: string[]) => void (state.items = items) };
-  const options = { methods: { add: String }, reset: () => void (state.items = []), ...(hasSnapshot && { snapshot }) };
+  const options = {
+    methods: { add: String },
+    reset: () => void (state.items = []),
+    adopt: () => [],
+    ...(hasSnapshot && { snapshot }),
+  };
   const app = await world.until(node.run('list', withGossip({ add, state }, options), { in: trip }));
   const events: string[] = [];
   app.events$.subscribe(({ name }) => events.push(name));

@@ -20,6 +20,7 @@ async function members() {
     const shared = withGossip(object, {
       methods: { add: String, mark: () => undefined },
       reset: () => (list.length = 0),
+      adopt: () => [],
     });
     return node.run('list', shared, { in: groups.at(-1)! });
   };
@@ -47,7 +48,7 @@ test('a call that would pass the limit of a group fails and changes nothing, aft
   const node = await new Friends().node('Ann', { limits: { maxLogBytes: 64 * 2 ** 20 } });
   const [list, events]: [string[], string[]] = [[], []];
   const object = { list, add: (item: string) => void list.push(item) };
-  const shared = withGossip(object, { methods: { add: String }, reset: () => (list.length = 0) });
+  const shared = withGossip(object, { methods: { add: String }, reset: () => (list.length = 0), adopt: () => [] });
   const app = await node.run('list', shared, { in: await node.group('trip') });
   app.events$.subscribe(({ name }) => events.push(name));
   const large = 'x'.repeat(1_000_000);

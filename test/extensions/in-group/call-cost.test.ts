@@ -17,7 +17,10 @@ async function listAt(world: Timed, { node, trip }: Device) {
     if (item === 'bad') throw new Error('no');
   };
   const snapshot = { save: () => state.items, load: (items: string[]) => void (state.items = items) };
-  const shared = withGossip({ add }, { methods: { add: String }, reset: () => void (state.items = []), snapshot });
+  const shared = withGossip(
+    { add },
+    { methods: { add: String }, reset: () => void (state.items = []), adopt: () => [], snapshot },
+  );
   const app = await world.until(node.run('list', shared, { in: trip }));
   /** Makes all calls in one turn. @returns how each ends */
   const addAll = async (items: readonly string[]): Promise<unknown[]> =>

@@ -10,7 +10,7 @@ const MAX_AUTHORS = 2;
 async function listAt(world: Timed, { node, trip }: Device) {
   const items: string[] = [];
   const object = { add: (item: string) => void items.push(item) };
-  const shared = withGossip(object, { methods: { add: String }, reset: () => void items.splice(0) });
+  const shared = withGossip(object, { methods: { add: String }, reset: () => void items.splice(0), adopt: () => [] });
   return { items, app: await world.until(node.run('list', shared, { in: trip })) };
 }
 

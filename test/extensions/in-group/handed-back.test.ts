@@ -52,7 +52,12 @@ test.each(['removal', 'demotion'] as const)('a %s before the start is handed bac
 test('an object under `inPlace` gets each dropped call with its arguments', async () => {
   const run = async (family: Family, { node, board }: Storage) => {
     const seats = { taken: [] as string[], book: (seat: string) => void seats.taken.push(seat) };
-    const agent = withGossip(seats, { methods: { book: String }, inPlace: true, reset: () => (seats.taken = []) });
+    const agent = withGossip(seats, {
+      methods: { book: String },
+      inPlace: true,
+      reset: () => (seats.taken = []),
+      existing: 'discard',
+    });
     const app = await family.until(node.run('seats', agent, { in: board }));
     const events: AgentEvent[] = [];
     app.events$.subscribe((event) => events.push(event));

@@ -13,7 +13,10 @@ function start(name: string, brokers: readonly (string | MqttBroker)[], remains?
 
 async function runList(node: HearsayNode) {
   const list = { items: [] as string[], add: (item: string) => void list.items.push(item) };
-  const app = await node.run('list', withGossip(list, { methods: { add: String }, reset: () => (list.items = []) }));
+  const app = await node.run(
+    'list',
+    withGossip(list, { methods: { add: String }, reset: () => (list.items = []), adopt: () => [], hops: 1 }),
+  );
   return { node, list, app, has: (count: number) => until(() => list.items.length >= count, app.changed$) };
 }
 

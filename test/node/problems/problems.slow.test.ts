@@ -117,8 +117,10 @@ describe('the console', () => {
   test('a class prints nothing for the method of a newer version', async () => {
     const town = new Programs();
     const { ann, bob } = await town.friends();
-    const his = await bob.run('set', withGossip(new Set<string>(), { methods: { add: String } }));
-    await (await ann.run('set', withGossip(new Set<string>(), { methods: { delete: String } }))).call.delete('x');
+    const his = await bob.run('set', withGossip(new Set<string>(), { methods: { add: String }, hops: 1 }));
+    await (
+      await ann.run('set', withGossip(new Set<string>(), { methods: { delete: String }, hops: 1 }))
+    ).call.delete('x');
     await town.reaches(his, { isOutdated: true });
     await town.pass(5_000);
     expect(printed).toEqual([]);

@@ -98,7 +98,7 @@ test('a friend confirms no call that was made under `hops: 0`, or pinned to othe
 test('with `replay: false`, a friend confirms only the calls since its subscription', async () => {
   const { people, ann, bob } = await friends();
   const run = (node: typeof ann) =>
-    node.run('own', withGossip(new List(), { methods: { add: String }, replay: false }));
+    node.run('own', withGossip(new List(), { methods: { add: String }, replay: false, hops: 1 }));
   const app = await run(ann);
   await app.call.add('before');
   await people.reaches(await run(bob), { isCaughtUp: true });
@@ -162,7 +162,7 @@ test('with `replay: false`, the calls that a friend has missed stay unconfirmed'
   const bob = await people.node('Bob');
   await people.until(befriend(ann, bob));
   const list = new List();
-  const options = { methods: { add: String }, replay: false } as const;
+  const options = { methods: { add: String }, replay: false, hops: 1 } as const;
   const app = await ann.run('own', withGossip(new List(), options));
   const first = await bob.run('own', withGossip(new List(), options));
   await people.reaches(first, { isCaughtUp: true });

@@ -58,7 +58,7 @@ test('hearsay pals part names a mistyped label, and removes the others', async (
 test('the command accepts a pasted id with a space, and warns of a label that nobody has', async () => {
   const dir = join(home, 'pasted');
   const node = await createNode({ dir, listen: false });
-  await node.run('list', withGossip({ add: (item: string) => item }, { methods: { add: String } }));
+  await node.run('list', withGossip({ add: (item: string) => item }, { methods: { add: String }, hops: 1 }));
   const tell = (label: string) => run(['config', 'set', 'tell', `label:${label}`, '-d', dir]);
   const ran = [
     await run(['pals', 'meet', `${createIdentity().id} `, 'family', '-d', dir]),
@@ -76,7 +76,7 @@ test('the command accepts a pasted id with a space, and warns of a label that no
 test('hearsay seen export tells a mistyped name from an app that has seen nothing', async () => {
   const dir = join(home, 'ann');
   const node = await createNode({ dir, listen: false });
-  await node.run('list', withGossip({ add: (item: string) => item }, { methods: { add: String } }));
+  await node.run('list', withGossip({ add: (item: string) => item }, { methods: { add: String }, hops: 1 }));
   await node.close();
   const words = ['seen', 'export', '--dir', pathToFileURL(dir).href, '--topic'];
   expect(await run([...words, 'list'])).toEqual({ code: 0, output: [], errors: [] });

@@ -2,7 +2,7 @@
 import { expect } from '../../../base/errors.ts';
 import type { Schema } from '../../../marks/schema-validation.ts';
 import type { Form } from '../layer/replica.ts';
-import { expectMethodMap, expectSnapshot } from '../object/options.ts';
+import { expectChoiceOnEarlierData, expectMethodMap, expectSnapshot } from '../object/options.ts';
 import { InPlaceReplica, type InPlaceRules } from './in-place-replica.ts';
 import { argumentsIn, argumentsText, SharedMethod, type CallData } from './shared-method.ts';
 
@@ -23,18 +23,17 @@ export function inPlaceForm(object: object, declared: unknown, rules: InPlaceRul
     // The calls from before the app used `inPlace` still count.
     schemas.set(name, (data) => (method.decode(argumentsText([data])), data));
   }
-  let replica: InPlaceReplica;
+  expectChoiceOnEarlierData(rules);
   return {
     schemas,
     version: snapshot && JSON.stringify([snapshot.version ?? null, by]),
     methods: Object.keys(declared),
-    erases: adopt === undefined ? { object, snapshot, reset: () => replica.inside(reset) } : undefined,
     shown(mark, data) {
       const method = methods.get(mark);
       if (method?.mark !== mark || data === undefined) return [method?.name ?? mark, data];
       const given = argumentsIn((data as CallData).args);
       return [method.name, method.isVariadic ? given : given[0]];
     },
-    open: (port) => (replica = new InPlaceReplica(object, methods, rules, port)),
+    open: (port) => new InPlaceReplica(object, methods, rules, port),
   };
 }

@@ -26,6 +26,8 @@ export interface InPlaceRules<By extends boolean = boolean, State = unknown> {
   readonly snapshot?: SnapshotOptions<State> | undefined;
   /** At a device's first start, returns the calls that rebuild the object's earlier data: `[method, ...arguments]`. */
   readonly adopt?: (() => Iterable<readonly unknown[]>) | undefined;
+  /** In place of `adopt`: lets the first `reset` erase the object's earlier data. One of the two is required. */
+  readonly existing?: 'discard' | undefined;
   /** Returns the state as JSON data, Maps and Sets. Nodes compare its hash, and emit `diverged`. */
   readonly digest?: (() => unknown) | undefined;
   /** With `true`, each method gets the call's verified author after its declared arguments. @defaultValue false */

@@ -61,7 +61,6 @@ export class LayeredObject {
       layer: {
         allowsPass: reach.allowsPass,
         isData: form.methods === undefined,
-        erases: form.erases,
         earlierVersion: form.earlierVersion,
         start: (bowl, calls) => this.#session.start(bowl, calls),
         accepts: (state) => this.#session.replica.accepts(state),

@@ -25,7 +25,6 @@ export interface Form {
   readonly typingMs?: ((isAlone: boolean, fill: number) => number) | undefined;
   /** Settles when the app's data are loaded. */
   readonly ready?: Promise<void> | undefined;
-  readonly erases?: Layer['erases'];
   /** The methods of `app.call`. */
   readonly methods?: readonly string[];
   /** A call as the streams of rumors show it. */

@@ -14,12 +14,6 @@ export interface CallContext {
 
 export type StoredCall = readonly [data: unknown, context: CallContext];
 
-export interface Erasable {
-  readonly object: object;
-  readonly reset: (() => unknown) | undefined;
-  readonly snapshot: { save(): unknown } | undefined;
-}
-
 /** A layer's calls are ordered by a hybrid logical clock in milliseconds, and by a Lamport clock under `pass`. */
 export interface Layer {
   /** Whether the app's code names `pass`. Otherwise unsigned calls are invalid, and `configure` refuses `pass`. */
@@ -29,8 +23,6 @@ export interface Layer {
    * which the crash-loop guard does not cover, and may wait to be shown.
    */
   readonly isData?: boolean;
-  /** The app's own object, if its first `reset` may erase data. */
-  readonly erases?: Erasable | undefined;
   /** The version of an earlier release's checkpoints, which this one loads, too. */
   readonly earlierVersion?: string | undefined;
   /**

@@ -1,6 +1,6 @@
 /** The options of `withGossip` for an object that is no agent: their types, and their checks. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { expect } from '../../../base/errors.ts';
+import { expect, HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Argument } from '../../../marks/define-agent.ts';
 import { isMark } from '../../../marks/name-validation.ts';
@@ -61,7 +61,7 @@ export interface ObjectRules<By extends boolean = boolean, State = unknown> {
   /**
    * Returns the object to its state before any call. With it, nodes that have the same calls have the same state: at
    * each start, and when a call arrives that sorts before others, hearsay resets the object and replays the calls in
-   * order. Without it, calls are applied as they arrive.
+   * order. Without it, calls are applied as they arrive. It needs `adopt` or `existing`.
    */
   readonly reset?: () => unknown;
   /**
@@ -74,6 +74,8 @@ export interface ObjectRules<By extends boolean = boolean, State = unknown> {
    * start of the app. The calls are stored before the first `reset`, and shared like any other. It needs `reset`.
    */
   readonly adopt?: () => Iterable<readonly [method: string, data?: unknown]>;
+  /** In place of `adopt`: lets the first `reset` erase the data which the object had before it was wrapped. */
+  readonly existing?: 'discard';
   /**
    * `false` for an object with a database of its own: hearsay stores no calls, replays none, and has none for new
    * subscribers. After a crash the object may get the last calls again.
@@ -121,7 +123,23 @@ export function targetOf(object: object, given: unknown, rules: ObjectRules): Ch
   if (snapshot !== undefined) expectSnapshot(snapshot, reset);
   expect(adopt === undefined || typeof adopt === 'function', 'adopt', 'to be a function', typeof adopt);
   expect(adopt === undefined || reset !== undefined, 'reset', 'to be given with `adopt`', reset);
+  expectChoiceOnEarlierData(rules);
   return { object, schemas, methods, reset, snapshot, adopt, replay, by };
+}
+
+/** An object may keep its data where nobody can see them, as in private fields or a file. So only the app can decide. */
+export function expectChoiceOnEarlierData(rules: Partial<Record<'reset' | 'adopt' | 'existing', unknown>>): void {
+  const { reset, adopt, existing } = rules;
+  if (existing !== undefined) {
+    expect(existing === 'discard', 'existing', "to be 'discard'. To share a class's data, give `adopt`", existing);
+    expect(adopt === undefined, 'existing', 'to be left out with `adopt`', existing);
+    expect(reset !== undefined, 'reset', 'to be given with `existing`', reset);
+  } else if (reset !== undefined && adopt === undefined)
+    throw new HearsayError('HEARSAY_BAD_CONFIG', {
+      field: 'adopt',
+      message:
+        "`reset` would erase the data that the object has at its first start. Give `adopt`, which returns the calls that rebuild and share them, or `existing: 'discard'` to let them go.",
+    });
 }
 
 /** Whether unsigned calls are invalid, so that `pass` must stay off. */

@@ -10,7 +10,6 @@ import { hostOf } from '../../../base/wrapper-host.ts';
 import { CallClock } from './call-clock.ts';
 import { byOrder, type CallPosition } from './call-codec.ts';
 import { CheckpointLadder, SNAPSHOT_EVERY } from './checkpoint-ladder.ts';
-import { rescueState } from './earlier-data.ts';
 import { FailedCalls } from './failed-calls.ts';
 import type { CallContext, StoredCall } from './layer.ts';
 import { andThen, attempt, inSequence, type MaybePromise } from './maybe-promise.ts';
@@ -85,17 +84,16 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 
   /** @param adopt writes the adopted calls to the log, before anything touches the object */
-  start(isFirst: boolean, bowl: Bowl, adopt: () => MaybePromise): Result {
+  start(bowl: Bowl, adopt: () => MaybePromise): Result {
     const [{ layer }, epoch] = [this.#target, this.#epoch];
-    const rebuild = (rescued: readonly Effect[]): Result =>
+    const rebuild = (): Result =>
       andThen(this.replay(bowl, true), (replayed) => {
         if (this.#isOutOfOrder) return []; // The agent has stopped meanwhile.
         this.#isSettled = true;
-        return [...rescued, ...replayed, ...(layer?.settle(bowl) ?? [])];
+        return [...replayed, ...(layer?.settle(bowl) ?? [])];
       });
     layer?.start(bowl, () => this.#stored());
-    const rescued = andThen(adopt(), () => rescueState(this.#target, isFirst, bowl));
-    return andThen(rescued, (effects) => (this.#epoch === epoch ? rebuild(effects) : []));
+    return andThen(adopt(), () => (this.#epoch === epoch ? rebuild() : []));
   }
 
   /** Cancels a replay in progress, since the app may give the object to another agent. */

@@ -77,7 +77,7 @@ test('a wrapped object and an agent without gossip come back, and are in the bac
     const list: string[] = [];
     const app = await node.run(
       'list',
-      withGossip({ add: (text: string) => void list.push(text) }, { methods: { add: String } }),
+      withGossip({ add: (text: string) => void list.push(text) }, { methods: { add: String }, hops: 1 }),
     );
     return [list, app.call.add];
   };
@@ -95,7 +95,13 @@ test('a restore into a directory whose object has a snapshot keeps the calls of 
   const run = async (node: HearsayNode, prefix = '', count = 0): Promise<string[]> => {
     const list = { all: [] as string[], add: (text: string) => void list.all.push(text) };
     const snapshot = { save: () => list.all, load: (all: unknown) => void (list.all = all as string[]) };
-    const shared = withGossip(list, { methods: { add: String }, reset: () => (list.all = []), snapshot });
+    const shared = withGossip(list, {
+      methods: { add: String },
+      reset: () => (list.all = []),
+      adopt: () => [],
+      snapshot,
+      hops: 1,
+    });
     const app = await node.run('list', shared);
     await Promise.all(Array.from({ length: count }, (_, i) => app.call.add(prefix + i)));
     await app.close();

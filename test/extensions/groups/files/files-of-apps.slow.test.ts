@@ -24,7 +24,12 @@ function albumIn(form: 'state' | 'inPlace') {
     return { agent: withGossip(store, { state: zustandState(['byName']) }), put, all: () => store.getState().byName };
   }
   const album = { byName: {} as Record<string, Attachment>, put: (byName: object) => Object.assign(album, { byName }) };
-  const agent = withGossip(album, { methods: { put: z.any() }, reset: () => void (album.byName = {}), inPlace: true });
+  const agent = withGossip(album, {
+    methods: { put: z.any() },
+    reset: () => void (album.byName = {}),
+    existing: 'discard',
+    inPlace: true,
+  });
   return { agent: agent as never, put: (byName: object) => void album.put(byName), all: () => album.byName };
 }
 

@@ -448,7 +448,11 @@ test('the call of an app with a photo of another group resolves with a copy', as
   const family = await ann.node.group('family');
   const photos: unknown[] = [];
   const album = { add: (photo: unknown) => void photos.push(photo) };
-  const shared = withGossip(album, { methods: { add: z.unknown() }, reset: () => void photos.splice(0) });
+  const shared = withGossip(album, {
+    methods: { add: z.unknown() },
+    reset: () => void photos.splice(0),
+    adopt: () => [],
+  });
   const app = await ann.node.run('album', shared, { in: family });
   const photo = await ann.group.attach(content(900_000));
   await app.call.add(photo);

@@ -39,6 +39,7 @@ async function listAt(world: Timed, { node, trip }: Device) {
     {
       methods: { add: String },
       reset: () => (items.length = 0),
+      adopt: () => [],
       snapshot: { save, load: (saved) => void items.push(...saved) },
     },
   );

@@ -11,7 +11,7 @@ export async function listAt(world: Timed, { node, trip }: Device, wrap = withGo
   };
   const reset = (): void => void Object.assign(state, { items: [], callers: [] });
   const app = await world.until(
-    node.run('list', wrap({ add }, { methods: { add: String }, reset, by: true }), { in: trip }),
+    node.run('list', wrap({ add }, { methods: { add: String }, reset, adopt: () => [], by: true }), { in: trip }),
   );
   return Object.assign(state, { app, add: (item: string) => world.until(app.call.add(item)) });
 }

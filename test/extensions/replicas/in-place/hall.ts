@@ -36,6 +36,7 @@ export function hallOptions(hall: Hall) {
   return {
     methods: { book: args(z.number(), z.string()), bookPair: args(z.number(), z.string()), free: z.number() },
     reset: () => load({ seats: [], paid: [] }),
+    existing: 'discard' as const,
     snapshot: { save, load },
     inPlace: true as const,
   };

@@ -13,7 +13,9 @@ function hallOf(
   hall = new Hall(),
 ) {
   const { methods, ...usual } = hallOptions(hall);
-  return Object.assign(new OfflineDevice(name, inPlaceForm(hall, methods, { ...usual, ...rules(hall) }), disk), {
+  const own = rules(hall);
+  const all = { ...usual, ...(own.adopt !== undefined && { existing: undefined }), ...own };
+  return Object.assign(new OfflineDevice(name, inPlaceForm(hall, methods, all), disk), {
     hall,
   });
 }
@@ -27,7 +29,16 @@ function recorder(
 ) {
   const calls: unknown[] = [];
   const object = { put: (...given: unknown[]) => (calls[calls.length] = body(given)) };
-  const form = inPlaceForm(object, { put: schema }, { reset: () => (calls.length = 0), digest: () => calls, ...rules });
+  const form = inPlaceForm(
+    object,
+    { put: schema },
+    {
+      reset: () => (calls.length = 0),
+      ...(rules.adopt === undefined && { existing: 'discard' as const }),
+      digest: () => calls,
+      ...rules,
+    },
+  );
   return Object.assign(new OfflineDevice(name, form), { object, calls });
 }
 

@@ -11,6 +11,7 @@ function basketOf(saved: readonly string[]) {
     reset: () => void (basket.items = []),
     adopt: () => basket.items.map((item) => ['add', item] as const),
     inPlace: true,
+    hops: 1,
   });
   return { basket, agent, layer: (agent.wrapped as LayeredWrappedObject).layered! };
 }

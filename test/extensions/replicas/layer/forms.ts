@@ -28,6 +28,7 @@ export function wordsIn(
         state: zustandState(['words']),
         schemas: { 'words.*': z.string() },
         existing: 'share',
+        hops: 1,
         ...sharing,
       }),
       add: (word) => store.setState({ words: [...all(), word] }),
@@ -43,6 +44,7 @@ export function wordsIn(
     snapshot: { save: () => list.items, load: (items) => list.load(items) },
     adopt: () => list.items.map((item) => ['addOnce', item]),
     inPlace: true,
+    hops: 1,
     ...sharing,
   });
   return {

@@ -3,10 +3,9 @@ import * as z from 'zod';
 import { args, withGossip } from '../../../../src/index.ts';
 import { TestNetwork } from '../../../support/nodes.ts';
 import { Hall, hallOptions } from '../in-place/hall.ts';
-import { eventsOf } from '../object/shared.ts';
 
 const state = { get: () => ({ n: 0 }), set: () => 0, subscribe: () => () => 0, initial: { n: 0 } };
-const inPlace = { inPlace: true, methods: { add: z.string() }, reset: (): number => 0 };
+const inPlace = { inPlace: true, methods: { add: z.string() }, reset: (): number => 0, existing: 'discard' };
 
 test.each([
   ['state', { state: undefined }],
@@ -21,6 +20,11 @@ test.each([
   ['existing', { state, existing: 'keep' }],
   ['reset', { state, reset: (): number => 0 }],
   ['reset', { ...inPlace, reset: undefined }],
+  ['adopt', { ...inPlace, existing: undefined }],
+  ['adopt', { ...inPlace, existing: undefined, inPlace: false }],
+  ['existing', { ...inPlace, existing: 'share' }],
+  ['existing', { ...inPlace, adopt: () => [] }],
+  ['reset', { methods: { add: z.string() }, existing: 'discard' }],
   ['methods.load', { ...inPlace, methods: { load: args() } }],
   ['pass', { ...inPlace, digest: () => 0, pass: true, hops: 3 }],
   ['inPlace', { methods: { add: args() } }],
@@ -30,11 +34,11 @@ test.each([
   );
 });
 
-test('under inPlace without adopt, the erased data are handed over, and streams show the method', async () => {
+test('under inPlace, `existing` discards the earlier data, and streams show the method', async () => {
   const [hall, node, published] = [new Hall(), await new TestNetwork().node('ann'), [] as unknown[]];
   hall.book(1, 'Ann');
-  const app = await node.run('hall', withGossip(hall, hallOptions(hall)));
-  expect(eventsOf(app, 'state-replaced')).toMatchObject([{ previous: { paid: ['Ann 1'] } }]);
+  const app = await node.run('hall', withGossip(hall, { ...hallOptions(hall), hops: 1 }));
+  expect(hall.paid).toEqual([]);
   app.published$.subscribe(({ mark, data }) => published.push([mark, data]));
   expect(await app.call.book<number>(2, 'Ann')).toBe(1);
   await app.call.free(2);

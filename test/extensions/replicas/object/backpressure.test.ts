@@ -19,7 +19,7 @@ test('a slow object gets every call of a greeting that is longer than the log of
   let [count, release] = [0, (): void => undefined];
   const released = new Promise<void>((resolve) => (release = resolve));
   const add = (_n: number): Promise<void> | undefined => ((count += 1) === 1 ? released : undefined);
-  const app = await bob.run('sum', withGossip({ add }, { methods: { add: z.number() }, replay: false }));
+  const app = await bob.run('sum', withGossip({ add }, { methods: { add: z.number() }, replay: false, hops: 1 }));
   const lagged = eventsOf(app, 'lagged');
   // It may resolve only when Bob's agent moves again.
   const met = befriend(ann, bob);

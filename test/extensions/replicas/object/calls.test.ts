@@ -7,7 +7,12 @@ import { pairIn, PLACES } from './pair.ts';
 import { eventsOf, List } from './shared.ts';
 
 const share = (list: List) =>
-  withGossip(list, { methods: { add: z.string(), addOnce: z.string() }, reset: () => list.load([]) });
+  withGossip(list, {
+    methods: { add: z.string(), addOnce: z.string() },
+    reset: () => list.load([]),
+    adopt: () => [],
+    hops: 1,
+  });
 
 describe.each(PLACES)('%s', (place) => {
   test.each([true, false])('a call returns its result, and carries a generated id (replay: %s)', async (replay) => {
@@ -15,7 +20,8 @@ describe.each(PLACES)('%s', (place) => {
     let made = 0;
     const ids: number[] = [];
     const methods = { add: z.object({ id: z.number().default(() => (made += 1)) }) };
-    const make = () => withGossip({ add: ({ id }: { id: number }) => (ids.push(id), id) }, { methods, replay });
+    const make = () =>
+      withGossip({ add: ({ id }: { id: number }) => (ids.push(id), id) }, { methods, replay, hops: 1 });
     const [app] = [await run(ann, make()), await run(bob, make())];
     await world.settle();
     const result = await world.until(app.call.add<number>({}));
@@ -40,7 +46,7 @@ describe.each(PLACES)('%s', (place) => {
     for (const item of ['eggs', 'tea', 'milk']) await world.until(before.call.addOnce(item));
     await bob.stop();
     await world.settle(300_000);
-    const atAnn = await run(ann, withGossip({ addOnce: String }, { methods: { addOnce: z.string() } }));
+    const atAnn = await run(ann, withGossip({ addOnce: String }, { methods: { addOnce: z.string() }, hops: 1 }));
     const [{ id }] = await world.until(Promise.all([next(atAnn.published$), atAnn.call.addOnce('milk')]));
     await world.until(atAnn.close());
     const hers = eventsOf(await run(ann, share(new List())), 'call-failed');
@@ -57,7 +63,7 @@ describe.each(PLACES)('%s', (place) => {
     await world.until(Promise.all([...'abcd'].map(app.call.add)).then(() => app.close()));
     const taking = (ms: number) => {
       const add = (): Promise<void> => new Promise((resolve) => world.time.clockOf(0).after(ms, resolve));
-      return withGossip({ add }, { methods: { add: z.string() } });
+      return withGossip({ add }, { methods: { add: z.string() }, hops: 1 });
     };
     await expect(run(ann, taking(31_000))).rejects.toMatchObject({ code: 'HEARSAY_TIMEOUT' });
     await run(ann, taking(20_000));

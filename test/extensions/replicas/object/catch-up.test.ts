@@ -194,7 +194,7 @@ describe('pinAudience', () => {
   });
 
   test.each([{ pass: true, hops: 2 }, { replay: false }])('excludes %j', (other) => {
-    expect(() => withGossip(new List(), { methods: { add: String }, pinAudience: true, ...other })).toThrow(
+    expect(() => withGossip(new List(), { methods: { add: String }, pinAudience: true, hops: 1, ...other })).toThrow(
       /pinAudience/,
     );
   });

@@ -4,21 +4,18 @@ import * as z from 'zod';
 import { HearsayError, withGossip, type ObjectRules } from '../../../../src/index.ts';
 import { AppLogView } from '../../../../src/extensions/in-group/app-log-view.ts';
 import { pairIn, PLACES } from './pair.ts';
-import { eventsOf, List } from './shared.ts';
+import { List } from './shared.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 
-function listOf(items: readonly string[], more: (list: List) => ObjectRules<false> = () => ({})) {
+function listOf(items: readonly string[], more: (list: List) => ObjectRules<false> = () => ({ existing: 'discard' })) {
   const list = new List();
   list.load(items);
-  const shared = withGossip(list, { methods: { add: z.string() }, reset: () => list.load([]), ...more(list) });
+  const shared = withGossip(list, { methods: { add: z.string() }, reset: () => list.load([]), hops: 1, ...more(list) });
   return Object.assign(list, { shared });
 }
 
 const adopting = (list: List): ObjectRules<false> => ({ adopt: () => list.items.map((item) => ['add', item]) });
-const snapshotting = (list: List): ObjectRules<false> => ({
-  snapshot: { save: () => list.items, load: (items: string[]) => list.load(items) },
-});
 const fail = (): never => {
   throw new Error('no');
 };
@@ -108,19 +105,13 @@ describe.each(PLACES)('%s', (place) => {
     expect([atAnn.items.join(), atBob.items.join()]).toEqual(['a,b', 'a,b']);
   });
 
-  test('without `adopt`, erased data are reported once and stay readable, even after a kill', async () => {
-    const { world, ann, run } = await killedAtReset(snapshotting);
-    const first = await run(ann, listOf([], snapshotting).shared);
-    expect(eventsOf(first, 'state-replaced')).toMatchObject([{ previous: ['a', 'b'] }]);
-    await world.until(first.close());
-    const second = await run(ann, listOf(['c'], snapshotting).shared);
-    expect([eventsOf(second, 'state-replaced'), second.peek('/previous')]).toEqual([[], ['a', 'b']]);
-  });
-
-  test('an object in its initial state reports nothing', async () => {
-    const { ann, run } = await pairIn(place);
-    const app = await run(ann, listOf([], snapshotting).shared);
-    expect([eventsOf(app, 'state-replaced'), app.peek('/previous')]).toEqual([[], undefined]);
+  test("`existing: 'discard'` erases the earlier data, and shares none", async () => {
+    const { world, ann, bob, run } = await pairIn(place);
+    const [atAnn, atBob] = [listOf(['a']), listOf([])];
+    await run(ann, atAnn.shared);
+    await run(bob, atBob.shared);
+    await world.settle();
+    expect([atAnn.items, atBob.items]).toEqual([[], []]);
   });
 });
 

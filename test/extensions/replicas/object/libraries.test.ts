@@ -22,7 +22,10 @@ const film = z.string();
 
 async function aClass(node: HearsayNode): Promise<Running> {
   const list = new List();
-  const app = await node.run('tips', withGossip(list, { methods: { add: film }, reset: () => list.load([]) }));
+  const app = await node.run(
+    'tips',
+    withGossip(list, { methods: { add: film }, reset: () => list.load([]), adopt: () => [], hops: 1 }),
+  );
   return { app, add: app.call.add, films: () => list.items };
 }
 
@@ -37,7 +40,10 @@ class Announcer extends EventEmitter {
 
 async function anEmitter(node: HearsayNode): Promise<Running> {
   const tips = new Announcer();
-  const app = await node.run('tips', withGossip(tips, { methods: { add: film }, reset: () => (tips.films = []) }));
+  const app = await node.run(
+    'tips',
+    withGossip(tips, { methods: { add: film }, reset: () => (tips.films = []), adopt: () => [], hops: 1 }),
+  );
   return { app, add: app.call.add, films: () => tips.films };
 }
 
@@ -54,7 +60,10 @@ async function aReduxStore(node: HearsayNode): Promise<Running> {
   const store = configureStore({ reducer: slice.reducer });
   const action = z.object({ type: z.literal('tips/added'), payload: film });
   const reset = (): unknown => store.dispatch(slice.actions.cleared());
-  const app = await node.run('tips', withGossip(store, { methods: { dispatch: action }, reset }));
+  const app = await node.run(
+    'tips',
+    withGossip(store, { methods: { dispatch: action }, reset, adopt: () => [], hops: 1 }),
+  );
   return { app, add: (title) => app.call.dispatch(slice.actions.added(title)), films: () => store.getState().films };
 }
 
@@ -64,7 +73,10 @@ async function aZustandStore(node: HearsayNode): Promise<Running> {
     add: (title) => set(({ films }) => ({ films: [...films, title] })),
   }));
   const reset = (): void => store.setState({ films: [] });
-  const app = await node.run('tips', withGossip(store.getInitialState(), { methods: { add: film }, reset }));
+  const app = await node.run(
+    'tips',
+    withGossip(store.getInitialState(), { methods: { add: film }, reset, adopt: () => [], hops: 1 }),
+  );
   store.setState(app.call);
   return { app, add: (title) => store.getState().add(title), films: () => store.getState().films };
 }
@@ -79,7 +91,7 @@ async function anXStateActor(node: HearsayNode): Promise<Running> {
   let actor = createActor(machine);
   const holder = { send: (event: z.infer<typeof added>) => actor.send(event) };
   const reset = (): unknown => (actor = createActor(machine).start());
-  const app = await node.run('tips', withGossip(holder, { methods: { send: added }, reset }));
+  const app = await node.run('tips', withGossip(holder, { methods: { send: added }, reset, adopt: () => [], hops: 1 }));
   return {
     app,
     add: (title) => app.call.send({ type: 'added', film: title }),
@@ -97,7 +109,10 @@ class Service {
 
 async function anRxService(node: HearsayNode): Promise<Running> {
   const tips = new Service();
-  const app = await node.run('tips', withGossip(tips, { methods: { add: film }, reset: () => tips.films$.next([]) }));
+  const app = await node.run(
+    'tips',
+    withGossip(tips, { methods: { add: film }, reset: () => tips.films$.next([]), adopt: () => [], hops: 1 }),
+  );
   return { app, add: app.call.add, films: () => tips.films$.value };
 }
 

@@ -28,7 +28,7 @@ interface Person {
   restart(options?: Options): Promise<Person>;
 }
 
-const resetting: Options = (list) => ({ reset: () => list.load([]) });
+const resetting: Options = (list) => ({ reset: () => list.load([]), adopt: () => [] });
 const also =
   (more: SharingOptions): Options =>
   (list) => ({ ...resetting(list), ...more });
@@ -40,7 +40,7 @@ async function person(
   remains?: Remains,
 ): Promise<Person> {
   const [node, list] = [await network.node('someone', nodeOptions, remains), new List()];
-  const app = await node.run('list', withGossip(list, { methods, ...options(list) }));
+  const app = await node.run('list', withGossip(list, { methods, hops: 1, ...options(list) }));
   const restart = async (then = options): Promise<Person> => {
     await node.close();
     return person(network, then, nodeOptions, node.remains);
@@ -105,7 +105,7 @@ describe('a call', () => {
     const got: unknown[] = [];
     const object = { put: (value: { readonly n: number }) => got.push(value) };
     const node = await new TestNetwork().node('ann');
-    const app = await node.run('n', withGossip(object, { methods: { put: z.object({ n: z.number() }) } }));
+    const app = await node.run('n', withGossip(object, { methods: { put: z.object({ n: z.number() }) }, hops: 1 }));
     const reused = { n: 0, secret: new Date() };
     await Promise.all([1, 2].map((n) => app.call.put(Object.assign(reused, { n }))));
     expect(got).toEqual([{ n: 1 }, { n: 2 }]);
@@ -144,6 +144,7 @@ describe('a call', () => {
   test('whose method throws rejects only when the object is rolled back', async () => {
     const [{ app, list }] = await people(1, (one) => ({
       reset: () => new Promise(setImmediate).then(() => one.load([])),
+      adopt: () => [],
     }));
     await app.call.addOnce('milk');
     expect(await app.call.addOnce('milk').catch(() => list.items)).toEqual(['milk']);
@@ -162,7 +163,10 @@ describe('a call', () => {
   test('from inside a shared method is refused, and so is the outer call', async () => {
     const object = { outer: (): void => void app.call.inner(), inner: (): void => undefined };
     const node = await new TestNetwork().node('ann');
-    const app = await node.run('n', withGossip(object, { methods: { outer: z.undefined(), inner: z.undefined() } }));
+    const app = await node.run(
+      'n',
+      withGossip(object, { methods: { outer: z.undefined(), inner: z.undefined() }, hops: 1 }),
+    );
     await expect(app.call.outer()).rejects.toThrow('`app.call.inner` was called from inside a shared method');
   });
 
@@ -178,7 +182,11 @@ describe('a call', () => {
         steps.push(`end ${item}`);
       };
       const node = await network.node('ann', {}, remains);
-      return { steps, node, ...(await node.run('n', withGossip({ add }, { methods: { add: z.string() } }))).call };
+      return {
+        steps,
+        node,
+        ...(await node.run('n', withGossip({ add }, { methods: { add: z.string() }, hops: 1 }))).call,
+      };
     };
     const first = await start();
     await Promise.all([first.add('a'), first.add('b')]);
@@ -282,7 +290,7 @@ describe('with `by`', () => {
   test('a method gets the proven author, and never an unsigned call', async () => {
     const [network, clock, poll] = [new TestNetwork(), new ManualClock(), votes()];
     const [ann, bob] = [await network.node('ann', { clock }), await network.node('bob', { clock })];
-    const atAnn = await ann.run('poll', withGossip(poll, { methods: { vote }, by: true }));
+    const atAnn = await ann.run('poll', withGossip(poll, { methods: { vote }, by: true, hops: 1 }));
     const atBob = await bob.run('poll', withGossip({ vote: (_choice: string) => 0 }, { methods: { vote }, hops: 2 }));
     await befriend(ann, bob);
     await atAnn.call.vote('yes');
@@ -316,14 +324,14 @@ describe('a start', () => {
     const [{ node, app, list }] = await people(1, options);
     await app.call.add('milk');
     await app.close();
-    await node.run('list', withGossip(list, { methods, ...options(list) }));
+    await node.run('list', withGossip(list, { methods, hops: 1, ...options(list) }));
     expect(list.items).toEqual(['milk']);
   });
 
   test('is refused while the object runs in another app, which goes on', async () => {
     const [{ node, app, list }] = await people(1);
     await app.call.add('milk');
-    const second = node.run('other', withGossip(list, { methods, ...resetting(list) }));
+    const second = node.run('other', withGossip(list, { methods, hops: 1, ...resetting(list) }));
     await expect(second).rejects.toMatchObject({ code: 'HEARSAY_ALREADY_RUNNING', field: 'object' });
     await app.call.add('eggs');
     expect(list.items).toEqual(['milk', 'eggs']);
@@ -340,7 +348,7 @@ describe('a start', () => {
     for (const item of ['milk', 'tea']) await ann.app.call.add(item);
     await ann.app.close();
     const list = new List();
-    const app = await ann.node.run('list', withGossip(list, { methods: { add: z.string().max(3) } }));
+    const app = await ann.node.run('list', withGossip(list, { methods: { add: z.string().max(3) }, hops: 1 }));
     expect([list.items, eventsOf(app, 'call-failed')]).toMatchObject([['tea'], [{ count: 1 }]]);
     expect((await ann.restart()).list.items).toEqual(['milk', 'tea']);
   });

@@ -78,7 +78,13 @@ test('a class in a group stays outdated when a checkpoint covers the call of the
   const run = async (node: typeof ann, methods: typeof V1) => {
     const list = new List();
     const snapshot = { save: () => list.items, load: (items: readonly string[]) => list.load(items) };
-    const object = withGossip(list, { methods: methods as typeof V2, reset: () => list.load([]), snapshot });
+    const object = withGossip(list, {
+      methods: methods as typeof V2,
+      reset: () => list.load([]),
+      adopt: () => [],
+      snapshot,
+      hops: 1,
+    });
     return { list, app: await node.run('list', object, { in: await node.group('trip') }) };
   };
   const { app } = await run(ann, V2);

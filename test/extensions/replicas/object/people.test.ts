@@ -6,7 +6,7 @@ import { eventsOf, List } from './shared.ts';
 
 async function listAt(world: Timed, { node }: Device, hops = 1) {
   const list = new List();
-  const shared = withGossip(list, { methods: { add: String }, reset: () => list.load([]), hops });
+  const shared = withGossip(list, { methods: { add: String }, reset: () => list.load([]), adopt: () => [], hops });
   const running = node.run('list', shared).then((app) => ({ app, incomplete: eventsOf(app, 'incomplete') }));
   const { app, incomplete } = await world.until(running);
   const add = async (...items: string[]): Promise<void> => {

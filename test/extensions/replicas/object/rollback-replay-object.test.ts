@@ -56,14 +56,18 @@ class Rig {
   /** @returns how many methods ran */
   start(hasSnapshot = true): number {
     const snapshot = { save: () => this.sum, load: (sum: number) => (this.sum = sum) };
-    const target = targetOf(this, { add: Number }, { reset: () => (this.sum = 0), ...(hasSnapshot && { snapshot }) });
+    const target = targetOf(
+      this,
+      { add: Number },
+      { reset: () => (this.sum = 0), adopt: () => [], ...(hasSnapshot && { snapshot }) },
+    );
     this.replica = new RollbackReplayObject(
       target,
       { argumentOf: ({ count }) => count, isMine: ({ count }) => count === 10, idOf: ({ id }) => id as RumorId },
       this,
     );
     this.runs = 0;
-    return this.#perform(this.replica.start(false, this.bowl, () => undefined));
+    return this.#perform(this.replica.start(this.bowl, () => undefined));
   }
 
   /** @returns how many methods ran */

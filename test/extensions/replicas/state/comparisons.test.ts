@@ -10,7 +10,7 @@ function board() {
   const counts = { reads: 0 };
   return {
     store,
-    agent: withGossip(store, { state: zustandState(['cards']) }),
+    agent: withGossip(store, { state: zustandState(['cards']), hops: 1 }),
     watch(): void {
       const [card] = store.getState().cards;
       const { title } = card!;

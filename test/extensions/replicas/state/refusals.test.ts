@@ -60,7 +60,10 @@ describe('with names alone, the items of the initial state', () => {
   ] as const)('with `existing: %s` reach a friend as %j, and emit %j', async (existing, sent, names) => {
     const [{ world, ann, bob, run }, his, seen] = [await pairIn('among friends'), notes({}), [] as string[]];
     const store = createStore(() => ({ cards: ['private'] }));
-    const app = await run(ann, withGossip(store, { state: zustandState(['cards']), ...(existing && { existing }) }));
+    const app = await run(
+      ann,
+      withGossip(store, { state: zustandState(['cards']), hops: 1, ...(existing && { existing }) }),
+    );
     app.events$.subscribe(({ name }) => seen.push(name));
     await run(bob, his.agent);
     store.setState(({ cards }) => ({ cards: [...cards, 'new'] }));

@@ -180,7 +180,6 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'push-rules MAX_ATTEMPTS',
     'push-wire MAX_MUTED',
     'rebuilder MAX_PROBLEMS',
-    'rough-copy MAX_DEPTH MAX_VALUES',
     'schema-validation MAX_REASON_CHARACTERS',
     'session MAX_OWN_IDS MAX_REPORTED',
     'shared-store MAX_NAMED_STEPS',

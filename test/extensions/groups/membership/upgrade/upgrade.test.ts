@@ -62,7 +62,7 @@ test('an app in the group goes on, with the calls of a member who had not follow
   const run = async ({ node, trip }: Device) => {
     const list: string[] = [];
     const object = { add: (item: string) => void list.push(item) };
-    const shared = withGossip(object, { methods: { add: String }, reset: () => (list.length = 0) });
+    const shared = withGossip(object, { methods: { add: String }, reset: () => (list.length = 0), adopt: () => [] });
     return { list, app: await world.until(node.run('list', shared, { in: trip })) };
   };
   const atAnn = await run(ann);
