@@ -15,7 +15,7 @@ const FILES = [
   {
     path: 'config/hearsay.api.md',
     maker: './api/report.js',
-    advice: 'The public API has changed. "Changing the API" in CONTRIBUTING.md says which changes are breaks.',
+    advice: 'The public API has changed. scripts/api/README.md says which changes are breaks.',
   },
 ];
 

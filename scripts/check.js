@@ -22,6 +22,7 @@ const waiting = [
   'tsc -p config/tsconfig.board.json',
   'tsc -p examples/phones',
   'node scripts/lines.js',
+  'node scripts/words.js',
 ];
 
 async function work() {

@@ -1,4 +1,4 @@
-# Publishes a tag such as v1.2.3 to npm, with provenance. CONTRIBUTING.md has the steps of a release.
+# Publishes a tag such as v1.2.3 to npm, with provenance. .github/RELEASING.md has the steps of a release.
 name: release
 
 on:

@@ -121,7 +121,7 @@ export async function writeHeadline(say) {
     ratioTable(rows),
     `![The ratios of the table, each with its spread](${CHART})`,
     `"Other load" is the median share of the machine that other processes used during a run. ${stateOf(rows)}`,
-    `\`npm run bench -- headline\` measures these rows again, and writes the table and the chart. To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Add \`--durability process\`. Without \`--systems\`, all peers run. [What bounds these figures](#bottlenecks) has the reasons.`,
+    `\`npm run bench -- headline\` measures these rows again, and writes the table and the chart. To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Add \`--durability process\`. Without \`--systems\`, all peers run. [What bounds these figures](bench/RESULTS.md#bottlenecks) has the reasons.`,
     '## The systems',
     `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes in floods with \`withGossip\`, and 100 bytes of text elsewhere. In [a request and its answer](#a-request-and-its-answer), only hearsay encrypts. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
     await setups(SYSTEMS),

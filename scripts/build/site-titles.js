@@ -71,6 +71,7 @@ function placeOf(name, folder) {
       isBeta: true,
     };
   }
+  if (name.startsWith('src/')) return { position: INDEX.length - 1, group: 'Internals' };
   const position = INDEX.indexOf(`](${posix.relative('docs', name)}.md)`);
   return position < 0 ? { position: 1, group: 'none' } : { position, group: headingAt(INDEX, position) };
 }

@@ -1,4 +1,4 @@
-// Renders the results of `npm run holds`, and docs/internals/fault-testing.md, which says what it checks.
+// Renders the results of `npm run holds`, and test/chaos/README.md, which says what it checks.
 const number = (value) => value.toLocaleString('en-GB');
 const list = (items) => [...new Set(items)].join(', ');
 const cell = (text) => text.replaceAll('|', '\\|').replaceAll(/\s+/g, ' ');
@@ -55,7 +55,7 @@ export function pageOf(cases, checkers) {
     'npm run holds -- --only kill --seed 7',
     '```',
     '',
-    'A seed determines the faults and their targets. Their timing also depends on the machine, except in the [simulator](simulator.md).',
+    'A seed determines the faults and their targets. Their timing also depends on the machine, except in the [simulator](../search/README.md).',
     '',
     '| `--only` | scenario | invariant |',
     '|---|---|---|',
@@ -63,7 +63,7 @@ export function pageOf(cases, checkers) {
     '',
     '## Checkers',
     '',
-    'The [simulator of whole nodes](simulator.md#whole-nodes) checks these invariants in each history.',
+    'The [simulator of whole nodes](../search/README.md#whole-nodes) checks these invariants in each history.',
     '',
     '| checker | invariant |',
     '|---|---|',

@@ -1,6 +1,6 @@
 // Breaks nodes in every way that this project knows, for as long as you say, prints the results, and writes
-// docs/internals/fault-testing.md:
-//   npm run holds -- --minutes 60 [--seed 7] [--only kill] [--page docs/internals/fault-testing.md]
+// test/chaos/README.md:
+//   npm run holds -- --minutes 60 [--seed 7] [--only kill] [--page test/chaos/README.md]
 // It fails if something did not hold, and prints the command that does it again. `cases.js` has what happens.
 import { execFile, execSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ const { values } = parseArgs({
     minutes: { type: 'string', default: '10' },
     seed: { type: 'string', default: String(Date.now() % 1_000_000) },
     only: { type: 'string' },
-    page: { type: 'string', default: 'docs/internals/fault-testing.md' },
+    page: { type: 'string', default: 'test/chaos/README.md' },
   },
 });
 const [minutes, first] = [Number(values.minutes), Number(values.seed)];

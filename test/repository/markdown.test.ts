@@ -25,7 +25,7 @@ test('only the table of releases names a commit', () => {
 });
 
 test('only the table of releases, the changelog, the protocol and the baselines of benchmarks name a release', () => {
-  const mayName = /^(docs\/protocol\/|RELEASES|CHANGELOG|BENCHMARKS|test\/)/;
+  const mayName = /^(docs\/protocol\/|RELEASES|CHANGELOG|BENCHMARKS|bench\/RESULTS|test\/)/;
   // A number with a unit is a quantity.
   const release = /(?<![\w.-])0\.[1-9](?!\.?\d| (%|m?s\b|[kKMG]i?B))/;
   const naming = pages
@@ -173,7 +173,7 @@ describe('links', () => {
   test('published documents link only to published files', () => {
     const { files } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { files: readonly string[] };
     const packed = (path: string): boolean =>
-      ['README.md', 'LICENSE'].includes(path) || files.some((each) => path === each || path.startsWith(`${each}/`));
+      ['README.md', 'LICENSE'].includes(path) || files.some((each) => posix.matchesGlob(path, `${each}{,/**}`));
     expect(links.filter(({ from, to }) => packed(from) && !packed(to))).toEqual([]);
     // The animation of the web UI is the one exception: it would add 1 MB to each install.
     expect(files.filter((each) => each.startsWith('!'))).toEqual(['!docs/pictures/page-moving.webp']);

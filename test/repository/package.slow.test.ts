@@ -25,10 +25,9 @@ test('the npm package has the library and its documents, and nothing that only i
   const [{ files, size }] = JSON.parse(listing) as [{ files: { path: string }[]; size: number }];
   const paths = files.map(({ path }) => path);
   expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/extensions/command/README.md']));
-  expect(paths.filter((path) => /^(bench|build|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([
-    'examples/lend/README.md',
-    'examples/README.md',
-  ]);
+  const isCode = (path: string): boolean =>
+    /^(bench|build|examples|scripts|src|test)\/|\.map$/.test(path) && !/\/(README|RESULTS)\.md$/.test(path);
+  expect(paths.filter(isCode)).toEqual([]);
   expect(size).toBeLessThan(5_300_000);
 });
 

@@ -42,9 +42,9 @@ test('the table has the core, and then each extension as beta', () => {
 
 describe('the pages', () => {
   const index = pageAt('docs/extensions/README.md');
-  // The pages on the source cover all parts, and the protocol has an index of its own.
+  // The pages at the top of docs/extensions cover all extensions, and the protocol has an index of its own.
   const assigned = pages.filter(({ path }) =>
-    /^(examples\/|docs\/(?!README|internals\/|protocol\/|extensions\/[^/]*$))/.test(path),
+    /^(examples\/|docs\/(?!README|protocol\/|extensions\/[^/]*$))/.test(path),
   );
 
   test('the index of the extensions has them in the order of the table, each with the pages of its folder', () => {

@@ -21,6 +21,7 @@ import {
   stringsIn,
   stringsPassed,
 } from '../support/sources.ts';
+import { readPages } from '../support/markdown.ts';
 
 const pages = readdirSync(join(ROOT, 'docs/protocol')).map((page) => `docs/protocol/${page}`);
 const protocol = pages.map((page) => readFileSync(join(ROOT, page), 'utf8')).join('\n');
@@ -187,28 +188,20 @@ describe('names', () => {
 });
 
 describe('documents', () => {
-  test.each([
-    'ARCHITECTURE.md',
-    'BENCHMARKS.md',
-    'CONTRIBUTING.md',
-    'docs/protocol/README.md',
-    'SECURITY.md',
-    'README.md',
-    'test/README.md',
-    'test/attacks.md',
-    'test/rules.md',
-    ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.md'))
-      .map((name) => `docs/${name}`),
-  ])('every file that %s names exists', (name) => {
+  // The changelog also names files of earlier releases.
+  const documents = readPages()
+    .map(({ path }) => path)
+    .filter((path) => !/^(CHANGELOG|examples|llms)/.test(path));
+
+  test.each(documents)('every file that %s names exists', (name) => {
     const named = words(readFileSync(join(ROOT, name), 'utf8'), /`([\w./-]+\.ts)`/g);
     const existing = ['src', 'test', 'scripts', 'examples/lend'].flatMap(pathsIn);
     expect(named.filter((file) => !existing.some((path) => path === file || path.endsWith(`/${file}`)))).toEqual([]);
   });
 
-  test('ARCHITECTURE.md lists what differs between Node and browsers', () => {
+  test('src/README.md lists what differs between Node and browsers', () => {
     const { imports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { imports: object };
-    const listed = words(readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8'), /^\| `(#[\w-]+)`/gm);
+    const listed = words(readFileSync(join(ROOT, 'src/README.md'), 'utf8'), /^\| `(#[\w-]+)`/gm);
     expect(listed.sort()).toEqual(Object.keys(imports).sort());
   });
 });

@@ -18,7 +18,7 @@ test.each([
   ['npm publish', '1.0.0', 'latest'],
   ['npm publish --tag next', '1.0.0-rc.1', 'next'],
 ])('`%s` makes the first publication of %s by hand', async (command, version, tag) => {
-  expect(read('CONTRIBUTING.md')).toContain(`\`${command}\``);
+  expect(read('.github/RELEASING.md')).toContain(`\`${command}\``);
   const uploads: unknown[] = [];
   const registry = createServer((request, response) => {
     if (request.method !== 'PUT') response.writeHead(404).end('{}');

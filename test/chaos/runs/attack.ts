@@ -1,6 +1,6 @@
 /**
  * Attacks nodes that run in processes of their own, with the full loads of test/hostile/attacks. Its table stands in
- * BENCHMARKS.md.
+ * bench/RESULTS.md.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

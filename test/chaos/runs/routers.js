@@ -1,5 +1,5 @@
 // Puts two friends behind routers of each kind, in network namespaces of their own, and finds out how they are linked:
-// directly, or through a third friend who has an address. Writes its table in BENCHMARKS.md. Needs
+// directly, or through a third friend who has an address. Writes its table in bench/RESULTS.md. Needs
 // Linux, root, iproute2 and nftables.
 //
 //   public network 203.0.113.0/24:    Dan (.10), the routers of Ann (.1) and Bob (.2)
@@ -20,7 +20,7 @@ const SOON_MS = 5_000;
 const PATIENCE_MS = 15_000;
 
 const NODE = fileURLToPath(new URL('router-node.js', import.meta.url));
-const PAGE = fileURLToPath(new URL('../../../BENCHMARKS.md', import.meta.url));
+const PAGE = fileURLToPath(new URL('../../../bench/RESULTS.md', import.meta.url));
 
 /** @returns a verdict: whether all pairs were linked soon, and the table */
 export async function runRouters({ progress }) {

@@ -13,7 +13,7 @@
 //   disks, and closes the database of a page
 //   xvfb-run -a npm run chaos -- hidden [--minutes 8]: friends in tabs that nobody looks at
 //   npm run chaos -- surroundings [--only words]: wrong clocks, slow or picky networks, no files left, sleep
-//   npm run chaos -- attack [--only words]: prints the table of BENCHMARKS.md
+//   npm run chaos -- attack [--only words]: prints the table of bench/RESULTS.md
 //   npm run chaos -- bootstrap|delivery|pages|partition|rooms|routers: see their files
 import { execSync } from 'node:child_process';
 import process from 'node:process';

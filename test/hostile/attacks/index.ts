@@ -1,4 +1,4 @@
-/** All attacks, in the order of the table in BENCHMARKS.md. */
+/** All attacks, in the order of the table in bench/RESULTS.md. */
 import type { Attack } from './attack.ts';
 import { halfRequests, idleCallers, idleKeys, silentCallers, silentSockets } from './crowding.ts';
 import { fullDisk, largeRumors, manyRumors } from './flooding.ts';

@@ -57,7 +57,9 @@ describe.each(Object.entries(PLACES))('%s', (place, [settings, ...steps]) => {
 });
 
 test('the tables have these rows and columns, and no empty cell', () => {
-  const [, section = ''] = readFileSync(`${ROOT}ARCHITECTURE.md`, 'utf8').split(/### Where a message is|### Who gets/);
+  const [, section = ''] = readFileSync(`${ROOT}src/runtime/README.md`, 'utf8').split(
+    /## Where a message is|## Why gossip/,
+  );
   const cells = (section.match(/(^\|.*\n)+/gm) ?? []).flatMap((table) => {
     const [[subject, ...columns] = [], , ...rows] = table
       .trim()

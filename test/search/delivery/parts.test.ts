@@ -15,7 +15,7 @@ import { GOSSIP_PATH, UNDRAWN_BOUNDS } from './tables/undrawn-bounds.ts';
 
 const DOCS = new URL('../../../docs/', import.meta.url);
 const MANUAL = [...readdirSync(DOCS, { recursive: true, encoding: 'utf8' }), '../SECURITY.md']
-  .filter((page) => page.endsWith('.md') && !page.endsWith('simulator.md'))
+  .filter((page) => page.endsWith('.md'))
   .map((page) => readFileSync(new URL(page, DOCS), 'utf8').replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1'));
 /** The members of the status and of items are described in their docstrings. */
 const API_REFERENCE = ['src/node/handles/running-app.ts', 'src/node/status/status-stream.ts'].map((file) =>

@@ -1,5 +1,5 @@
 /**
- * `node scripts/histories.js`: runs ranges of seeds in several processes, and sums up. See docs/internals/simulator.md.
+ * `node scripts/histories.js`: runs ranges of seeds in several processes, and sums up. See test/search/README.md.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';

@@ -97,8 +97,8 @@ test('a seed gives the same trace whatever ran before it, and so do its steps', 
   expect(new Set(results.map((result) => result.trace)).size).toBe(SEEDS.length);
 });
 
-test('docs/internals/fault-testing.md lists each checker with its promise', () => {
-  const page = readFileSync(`${ROOT}docs/internals/fault-testing.md`, 'utf8');
+test('test/chaos/README.md lists each checker with its promise', () => {
+  const page = readFileSync(`${ROOT}test/chaos/README.md`, 'utf8');
   const rows = Object.entries(results[0]!.checkers).map(([name, promise]) => `| \`${name}\` | ${promise} |`);
   expect(rows.filter((row) => !page.includes(row))).toEqual([]);
 });

@@ -1,4 +1,6 @@
-/** Each bound is for the mean of the seeds. `SEEDS=30` takes more of them, and prints the figures of BENCHMARKS.md. */
+/**
+ * Each bound is for the mean of the seeds. `SEEDS=30` takes more of them, and prints the figures of bench/RESULTS.md.
+ */
 import { describe, expect, test } from '@jest/globals';
 import { eclipse, sybils, type Figures } from './leaves-and-restarts.ts';
 

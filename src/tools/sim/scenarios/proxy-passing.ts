@@ -82,7 +82,7 @@ export interface PassFigures {
 
 /**
  * Enough hops for 10,000 nodes. A rumor published at the end of its stem has to reach its origin (see
- * BENCHMARKS.md).
+ * bench/RESULTS.md).
  */
 const DEFAULT_HOPS = 10;
 /** The interval between two rumors that nothing links. */

@@ -1,6 +1,6 @@
 /**
- * The two tables of "Where a message is" in ARCHITECTURE.md. A history has met a cell if a message was in the row's
- * place at the column's event. The model then judges what became of it, as of any other message.
+ * The two tables of "Where a message is" in src/runtime/README.md. A history has met a cell if a message was in the
+ * row's place at the column's event. The model then judges what became of it, as of any other message.
  */
 import type { Exchange, RelayTerms } from '../../../../src/runtime/exchange/exchange.ts';
 import { HELD_KEYS, QUARANTINE_KEYS } from '../../../../src/wrapper/saved/reserved-names.ts';
