@@ -139,7 +139,7 @@ for (const { name, editMs, startMs, largestCheckpoint, changeBytes } of devices)
 
 const old = await new Device('old').open();
 await old.node.pals.redeem(await migrated.node.pals.invite());
-await until(() => old.app.status.isCaughtUp && old.app.status.isOutdated && migrated.app.status.unconfirmed === 0);
+await until(() => old.app.status.isOutdated && migrated.app.status.unconfirmed === 0);
 console.log('\n| late edits | until shown | rebuilds | longest task |\n|--:|--:|--:|--:|');
 for (const count of [1, 1, BURST]) {
   const delays = monitorEventLoopDelay({ resolution: 1 });

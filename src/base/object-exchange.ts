@@ -37,6 +37,8 @@ export interface ObjectProgress<Task> {
   /** The calls that the log has, and will have at least after the pages that are arriving. */
   readonly pages: { readonly done: number; readonly total: number } | undefined;
   readonly isLacking: boolean;
+  /** Whether the log leaves out the calls of a blocked person. */
+  readonly omitsBlocked: boolean;
   readonly hearsNobody: boolean;
   /** `undefined` for a sender that does not say when it has offered its whole log. */
   pagingOf(sender: PeerId): 'paging' | 'done' | undefined;

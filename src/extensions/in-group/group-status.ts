@@ -82,8 +82,9 @@ export class GroupStatus {
     const hasAll = (isAlone || this.#fetched?.isApplied === true) && shell.core.apps.isComplete;
     const { awaited, refused } = this.#group.files.unsentOf(this.#app);
     const isIncomplete = shell.core.logProgress.isIncomplete || shell.core.documents.missing.length > 0;
-    const isCaughtUp = hasAll && !isIncomplete && !isJoining && people.some(({ me }) => me);
-    const progress = isCaughtUp ? undefined : shell.core.logProgress.fetched;
+    const hasFetched = hasAll && !isIncomplete && !isJoining && people.some(({ me }) => me);
+    const isCaughtUp = hasFetched && !this.#events.status.isOutdated;
+    const progress = hasFetched ? undefined : shell.core.logProgress.fetched;
     const online = people.filter(({ me, online }) => online && !me).map(({ id, name }) => ({ id, name }));
     return {
       ...new AppLogStatus(this.#group).fields,

@@ -61,7 +61,7 @@ export interface GossipStatus extends CoreStatus {
   readonly unansweredBy?: readonly PeerId[];
   /**
    * Present once the app has emitted `outdated` since its start: this device has changes that only a newer version can
-   * read. Ask the user to update. `isCaughtUp` ignores those changes.
+   * read. Ask the user to update. `isCaughtUp` is then `false`.
    * @beta
    */
   readonly isOutdated?: true;
@@ -127,6 +127,9 @@ export interface AppStatus extends GossipStatus {
    * In a group: present while this device knows of entries that it lacks, and that no connected keeper has.
    * `isCaughtUp` is then `false`. It ends when a member who has them visits. If they were the last entries of a lost
    * device, remove that device.
+   *
+   * Among friends: present while a store has an edit of a record that has never reached it, as when the record's author
+   * is beyond `hops`. It ends when that record arrives.
    */
   readonly isIncomplete?: true;
 }

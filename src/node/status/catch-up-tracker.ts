@@ -35,7 +35,8 @@ export class CatchUpTracker {
 
   get isCaughtUp(): boolean {
     if (this.#object.isLacking || this.#exchange.isStuck) return false;
-    if (this.#exchange.outbox?.flags.needsMeeting === true) return false;
+    const { needsMeeting, heldUp } = this.#exchange.outbox?.flags ?? {};
+    if (needsMeeting === true || heldUp !== undefined) return false;
     const areApplied = [...this.#subscriptions.values()].every(({ stage }) => stage === 'applied');
     return areApplied && (this.#hasCaughtUp || this.#object.hearsNobody);
   }

@@ -120,6 +120,8 @@ export interface Replica<Snapshot = unknown> {
    * @param isScheduled the app has not asked, so a store that has not notified counts as unchanged
    */
   update(mayHold?: MayHold, isScheduled?: boolean): void;
+  /** Whether the shown log has a change that builds on one which it lacks. */
+  readonly hasGap?: boolean;
   /** The own changes that wait for a later update. */
   readonly heldCount?: number;
   /** Those as one change, under the id that it will have in the log. */

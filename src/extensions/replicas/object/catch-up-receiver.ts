@@ -70,6 +70,10 @@ export class CatchUpReceiver {
     return this.#isRefetching || this.#obstacles.has('gap') || this.isCrowded;
   }
 
+  get omitsBlocked(): boolean {
+    return [...this.#obstacles].some((one) => one !== 'gap' && one !== 'crowded');
+  }
+
   get isCrowded(): boolean {
     return this.#obstacles.has('crowded');
   }

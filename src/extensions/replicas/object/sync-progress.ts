@@ -50,6 +50,10 @@ export class SyncProgress implements ObjectProgress<ObjectTask> {
     return this.#catchUp?.receiver.isLacking === true;
   }
 
+  get omitsBlocked(): boolean {
+    return this.#catchUp?.receiver.omitsBlocked === true;
+  }
+
   get hearsNobody(): boolean {
     const { hear } = readConfig(this.#bowl);
     // A pal who has yet to add us back is somebody to wait for.

@@ -67,6 +67,7 @@ interface Snapshot extends Partial<TreeSnapshot> {
 export class StateReplica implements Replica<Snapshot> {
   readonly log: VersionedLog;
   readonly history: StateHistory;
+  hasGap = false;
   readonly #store: SharedStore;
   readonly #port: ReplicaPort;
   readonly #follower: TreeFollower;
@@ -507,6 +508,7 @@ export class StateReplica implements Replica<Snapshot> {
 
   #record(): void {
     const { settled } = this.log;
+    this.hasGap = (this.#follower.gapsAt(settled.history) ?? (this.hasGap && 'found')) === 'found';
     const [{ history }, refusals] = [settled, this.#follower.refusalsAt(settled.history)];
     if (refusals === undefined || history === this.#recorded?.history || this.#rebuilder.failure !== undefined) return;
     const steps = this.#store.versions.fingerprint;

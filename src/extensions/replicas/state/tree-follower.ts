@@ -3,6 +3,7 @@ import { pathTo, type Change, type Entry } from '../layer/change-log.ts';
 import { decode, Invalid, textOf } from '../layer/values.ts';
 import type { CallContext } from '../object/layer.ts';
 import { applyChange, linesOf, versionOf } from './changes.ts';
+import { gapsAfter, type Gaps } from './gaps.ts';
 import type { Versions } from './migrations.ts';
 import { Mismatch, type StateSchemas } from './state-schemas.ts';
 import { decodeTree, encodeTree } from './tree-codec.ts';
@@ -34,12 +35,15 @@ export interface Refusal {
 
 export interface TreeSnapshot {
   readonly tree: Uint8Array;
+  /** Absent after a migration, and in the checkpoints of 0.12. */
+  readonly gaps?: Gaps | undefined;
   readonly refusals: readonly Refusal[];
 }
 
 interface Applied {
   readonly history: string;
   readonly journal: Undo[];
+  readonly gaps: Gaps;
   /** The newest refusals up to here. */
   readonly refusals: readonly Refusal[];
 }
@@ -50,6 +54,8 @@ export class TreeFollower {
   readonly #schemas: StateSchemas;
   readonly #version: number;
   readonly #report: (change: StateChange, problem: Problem) => void;
+  /** After the change that was applied last. */
+  #gaps: Gaps = [];
   readonly #applied: Applied[] = [];
   readonly #byHistory = new Map<string, Applied>();
   #records = 0;
@@ -70,6 +76,11 @@ export class TreeFollower {
     return this.#byHistory.get(history)?.refusals;
   }
 
+  /** `undefined` unless the tree has passed that entry lately. */
+  gapsAt(history: string): Gaps | undefined {
+    return this.#byHistory.get(history)?.gaps;
+  }
+
   /** @param maxUndoable a longer way need not be undoable, since a checkpoint follows */
   follow(end: Entry<StateChange>, maxUndoable: number = Infinity): Tree {
     const { from, rest } = pathTo(end, (history) => this.#byHistory.has(history));
@@ -85,7 +96,8 @@ export class TreeFollower {
   }
 
   save(end: Entry<StateChange>): TreeSnapshot {
-    return { tree: encodeTree(this.follow(end, MAX_UNDOABLE_CHANGES)), refusals: this.refusalsAt(end.history)! };
+    const tree = encodeTree(this.follow(end, MAX_UNDOABLE_CHANGES));
+    return { tree, refusals: this.refusalsAt(end.history)!, gaps: this.gapsAt(end.history) };
   }
 
   /** Whether the schemas still accept a checkpoint's state, and still refuse what they refused before it. */
@@ -108,7 +120,7 @@ export class TreeFollower {
     this.#records = 0;
     for (const { history, change } of entries) {
       if (change === undefined) continue;
-      this.#applied.splice(0, Infinity, { history, refusals: this.#apply(change), journal: [] });
+      this.#applied.splice(0, Infinity, { history, refusals: this.#apply(change), gaps: this.#gaps, journal: [] });
       this.tree.journal = [];
     }
   }
@@ -117,19 +129,22 @@ export class TreeFollower {
     const saved = snapshot as TreeSnapshot | undefined;
     for (const applied of this.#applied.splice(0)) this.#drop(applied);
     this.tree = saved ? decodeTree(saved.tree) : new Tree();
+    this.#gaps = saved ? (saved.gaps ?? 'unknowable') : [];
     this.#push(history, saved?.refusals ?? []);
   }
 
   #apply(change: StateChange): readonly Refusal[] {
-    const { refusals } = this.#applied.at(-1)!;
+    const { refusals, gaps } = this.#applied.at(-1)!;
+    this.#gaps = gaps === 'found' ? gaps : 'unknowable';
     if (versionOf(change.text) !== this.#version) return refusals;
     const problems = applyLines(this.tree, this.#schemas, change.text);
     for (const problem of problems) this.#report(change, problem);
+    this.#gaps = gapsAfter(gaps, this.tree, change.text, problems);
     return withRefusals(refusals, change, problems);
   }
 
   #push(history: string, refusals: readonly Refusal[]): void {
-    const applied = { history, refusals, journal: this.tree.journal.splice(0) };
+    const applied = { history, refusals, gaps: this.#gaps, journal: this.tree.journal.splice(0) };
     this.#applied.push(applied);
     this.#byHistory.set(history, applied);
     this.#records += applied.journal.length;

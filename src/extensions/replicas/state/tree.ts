@@ -58,6 +58,8 @@ export class Tree {
   /** Tombstones included. The node with the empty address holds the root. */
   readonly nodes: Map<string, TreeNode>;
   journal: Undo[] = [];
+  /** The addresses of branches that leaves have replaced, until `gapsAfter` takes them. */
+  readonly flattened: string[] = [];
   /** Both are those of the current change. */
   writes: Write[] = [];
   notes: Note[] = [];
@@ -260,6 +262,7 @@ export class Tree {
     if (before !== undefined && !isGone(before)) this.#detach(before); // It lay in a removed branch.
     this.#register(address, node);
     const isTaken = (kidKey: string): boolean => (this.#spend(1), isAlive(this.child(node, kidKey)));
+    if (before?.kids !== undefined && !isBranch(node.kind)) this.flattened.push(address);
     if (!isBranch(node.kind)) node.value = value;
     else
       node.kids = keyedMembers(value, before && isTaken).map(([kidKey, kid]) =>

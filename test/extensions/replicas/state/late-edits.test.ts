@@ -20,7 +20,7 @@ test.each(PLACES)('%s, a late burst beneath checkpoints costs one rebuild, and t
   const old = await run(await bob.start(), notes({}).agent);
   await world.settle();
   expect(hers.now()).toEqual({ ...his.now(), x: 1_100 });
-  expect([app.status.isCaughtUp, old.status.isOutdated]).toEqual([true, true]);
+  expect([app.status.isCaughtUp, old.status.isOutdated, old.status.isCaughtUp]).toEqual([true, true, false]);
   expect(wasCaughtUp.splice(0)).toEqual([false, false]);
   await ann.stop();
   isCaughtUp = () => false;

@@ -171,6 +171,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'own-repeats MAX_OWN_IDS',
     'evictions WARNING_SHARE',
     'failed-calls MAX_LISTED',
+    'gaps MAX_UNBORN',
     'handler-object MAX_HANDED_BACK',
     'item-context WARNING_SHARE',
     'loss-ledger MAX_RESERVE',
