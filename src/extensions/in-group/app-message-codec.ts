@@ -29,7 +29,7 @@ export interface AppMessage {
    * unique even if a node restarts from an outdated copy of its data.
    */
   readonly session: string;
-  /** The message's sequence number among those that its author's app has published since it started, from 1. */
+  /** The message's sequence number among those that its author's app has published since it started. */
   readonly number: number;
   readonly mark: string;
   readonly data: unknown;
@@ -42,6 +42,8 @@ export interface AppMessage {
  * previous entry, sequence numbers and timestamps, the mark, and the message's identifier.
  */
 export const ENTRY_OVERHEAD_BYTES = 384;
+/** Calls from this number on are atomic: they have no effect if they throw. No log can hold as many of one session. */
+export const FIRST_ATOMIC_NUMBER: number = 10 ** 9;
 /** The nesting depth that an entry adds around the data: its body, and the array with the mark. */
 const ENTRY_DEPTH = 2;
 const ID = /^~([0-9a-f]{12})\/([1-9]\d{0,14})\/(.+)$/s;

@@ -15,7 +15,7 @@ import {
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { hostOf } from '../../base/wrapper-host.ts';
 import type { Entry } from '../groups/messages/message-log.ts';
-import { GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
+import { GOSSIP_CONFIG_MARK, UNDONE_MARK } from '../../marks/reserved-paths.ts';
 import { copyData, dataIn } from '../../marks/payload-cbor-codec.ts';
 import { byOrder, checked } from '../replicas/object/call-codec.ts';
 import type { CheckedObject } from '../replicas/object/options.ts';
@@ -26,7 +26,14 @@ import { RollbackReplayObject } from '../replicas/object/rollback-replay-object.
 import { andThen, attempt, type MaybePromise } from '../replicas/object/maybe-promise.ts';
 import { noConfig, type AppLogView, type GroupRun, type Task } from './app-log-view.ts';
 import { LoggedCalls, type GroupCall } from './logged-calls.ts';
-import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf, type AppMessage } from './app-message-codec.ts';
+import {
+  ENTRY_OVERHEAD_BYTES,
+  FIRST_ATOMIC_NUMBER,
+  nameOf,
+  newSession,
+  payloadOf,
+  type AppMessage,
+} from './app-message-codec.ts';
 
 /** With this many entries in the agent's queue, a store waits for them (our choice). */
 const QUEUED_BACKLOG = 64;
@@ -48,7 +55,7 @@ export class LoggedObjectRunner implements GroupRun {
   readonly #generated: GeneratedValues;
   readonly #reported = new Set<string>();
   /** The sequence number of the last call of this session. */
-  #number = 0;
+  #number: number;
   /** The local call that is still running. If its event times out, it must not be published. */
   #pending: GroupCall | undefined;
   /** The entries whose tasks are yet to run. */
@@ -60,11 +67,13 @@ export class LoggedObjectRunner implements GroupRun {
     this.#target = target;
     this.#view = view;
     this.#session = newSession(random);
+    this.#number = target.layer === undefined ? FIRST_ATOMIC_NUMBER : 0;
     this.#calls = new LoggedCalls(view, target);
     this.#generated = new GeneratedValues(target);
     const reader: CallReader<GroupCall> = {
       argumentOf: (call) => this.#argumentOf(call),
       isMine: ({ message }) => message.device === our,
+      isAtomic: ({ message }) => message.number >= FIRST_ATOMIC_NUMBER,
       idOf: ({ message }) => view.idOf(message),
     };
     this.#replica = new RollbackReplayObject(target, reader, this.#calls);
@@ -80,8 +89,22 @@ export class LoggedObjectRunner implements GroupRun {
       andThen(isFirst ? this.#saveAdopted(bowl) : undefined, () => this.#appendAdopted(bowl));
     return andThen(this.#replica.start(bowl, adopt), (effects) => {
       this.#tellDropped([]);
-      return bowl.saved.has(ADOPTED) ? [forget(ADOPTED), ...effects, ...this.#generated.warnings()] : effects;
+      const all = [...effects, ...this.#tellUndone(bowl)];
+      return bowl.saved.has(ADOPTED) ? [forget(ADOPTED), ...all, ...this.#generated.warnings()] : all;
     });
+  }
+
+  /** A device that cannot write tries again at its next start. */
+  #tellUndone(bowl: Bowl): readonly Effect[] {
+    const told = this.#replica.undone.takeNotice(bowl);
+    if (told === undefined) return [];
+    try {
+      this.#view.expectWritable(null, 1);
+    } catch {
+      return [];
+    }
+    this.#view.appendBatched(this.#messageOf(UNDONE_MARK, null, bowl), 1).catch(() => undefined);
+    return [told];
   }
 
   /** Call it after a replay. */
@@ -175,11 +198,13 @@ export class LoggedObjectRunner implements GroupRun {
     });
     const received = (bowl: Bowl): readonly Effect[] =>
       this.#calls.othersIn(added).flatMap((call) => this.#received(call, bowl));
-    const replay = (bowl: Bowl): Result =>
-      andThen(this.#replay(received(bowl), bowl), (effects) => {
+    const replay = (bowl: Bowl): Result => {
+      this.#replica.undone.forget();
+      return andThen(this.#replay(received(bowl), bowl), (effects) => {
         this.#tellDropped(revoked);
         return [...effects, ...reports];
       });
+    };
     return [replay];
   }
 
@@ -232,11 +257,17 @@ export class LoggedObjectRunner implements GroupRun {
     }
     if (needsReplay) return this.#replay(effects, bowl);
     const epoch = replica.epoch;
+    let isUndoing = false;
     const apply = (call: GroupCall): MaybePromise<unknown> => {
+      // The replay that takes a failed call back applies the later ones.
+      if (isUndoing) return replica.defer(call);
       this.#calls.known.set(call.id, call);
       return attempt(
         () => replica.apply(call),
-        (error) => void effects.push(...replica.failed(call, error)),
+        (error) => {
+          isUndoing = replica.epoch === epoch && replica.takeBack(call, error);
+          effects.push(...replica.failed(call, error));
+        },
       );
     };
     this.#isBusy = true;
@@ -270,7 +301,12 @@ export class LoggedObjectRunner implements GroupRun {
   }
 
   #replay(effects: readonly Effect[], bowl: Bowl): Result {
-    return andThen(this.#replica.replay(bowl), (replayed) => [...effects, ...replayed, ...this.#replica.settle(bowl)]);
+    return andThen(this.#replica.replay(bowl), (replayed) => [
+      ...effects,
+      ...replayed,
+      ...this.#replica.settle(bowl),
+      ...this.#tellUndone(bowl),
+    ]);
   }
 
   #published({ message }: GroupCall, data: unknown, { our: src, isFollowed }: Bowl): Effect {

@@ -28,6 +28,7 @@ import {
   PRESENT_MARK,
   QUESTION_MARK,
   SOURCE_PATH,
+  UNDONE_MARK,
 } from '../../marks/reserved-paths.ts';
 import type { AppMetrics } from '../../base/metrics-types.ts';
 import { shouldReport, BoundedCounters } from '../../base/util/bounded-counters.ts';
@@ -367,10 +368,12 @@ export class RunningApp implements App {
   report(report: Report): void {
     switch (report.type) {
       case 'published':
+        if (report.rumor.mark === UNDONE_MARK) return;
         this.counts.published += 1;
         return this.#rumors.published.next(this.#shown(report.rumor));
       case 'received':
       case 'relayed':
+        if (report.rumor.mark === UNDONE_MARK) return;
         if (report.type === 'received') this.#readers?.written(report.rumor);
         this.counts[report.type] += 1;
         return this.#rumors[report.type].next(this.#shown(report.rumor));

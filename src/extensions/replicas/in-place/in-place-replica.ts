@@ -108,11 +108,11 @@ export class InPlaceReplica implements Replica<Snapshot> {
     });
   }
 
-  append(mark: string, data: unknown, { id, by, isMine }: CallContext): void {
+  append(mark: string, data: unknown, { id, by, isMine, isAtomic }: CallContext): void {
     const method = this.#methods.get(mark)!;
-    const isAtomic = mark === method.mark;
-    const call = this.#callOf(method, isAtomic ? (data as CallData) : { id, args: argumentsText([data]) }, by);
-    this.log.append({ ...call, isAtomic, isMine: isMine || this.#port.isOwn(call.id) });
+    const isInPlace = mark === method.mark;
+    const call = this.#callOf(method, isInPlace ? (data as CallData) : { id, args: argumentsText([data]) }, by);
+    this.log.append({ ...call, isAtomic: isInPlace || isAtomic === true, isMine: isMine || this.#port.isOwn(call.id) });
   }
 
   rewind(snapshot?: Snapshot): void {

@@ -6,16 +6,12 @@ import { pathTo, type Change, type Entry } from '../layer/change-log.ts';
 import { hash } from '../layer/values.ts';
 import type { SnapshotOptions } from '../object/options.ts';
 import { decodeState, encodeState } from '../object/snapshot-codec.ts';
+import { OVER_BUDGET, UNDO_BUDGET } from '../object/undone-calls.ts';
 
-/**
- * Without `snapshot`, each failed call costs a replay of the calls before it. Past this sum, which depends only on the
- * log, a failed call keeps its partial effects.
- */
-export const UNDO_BUDGET: { readonly calls: number; readonly perCall: number } = { calls: 2 ** 22, perCall: 64 };
 const MAX_KNOWN_FAILURES = 16_384;
 
 export interface ObjectCall extends Change {
-  /** False for a call from before the app used `inPlace`, whose partial effects stay as they always did. */
+  /** False for a call that a release up to 0.12 made without `inPlace`, whose partial effects stay as they always did. */
   readonly isAtomic: boolean;
 }
 
@@ -124,10 +120,7 @@ export class ObjectFollower<C extends ObjectCall> {
       port.failed(call, thrown);
       if (!call.isAtomic) return true;
       if (port.snapshot === undefined && at.undoCost > UNDO_BUDGET.calls + UNDO_BUDGET.perCall * at.length) {
-        port.report(
-          { name: 'slow-replay', reason: 'Too many calls fail to take them all back. Add `snapshot`.' },
-          'undo',
-        );
+        port.report({ name: 'slow-replay', reason: OVER_BUDGET }, 'undo');
         return true;
       }
       keepNewest(this.#failed.add(history), MAX_KNOWN_FAILURES);

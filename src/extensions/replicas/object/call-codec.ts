@@ -5,7 +5,8 @@
  * A call travels as a rumor whose mark is the method's name. Its payload is the map `{ count, nonce, data }`. The
  * caller signs it, as for a mark declared `signed`, unless proxy passing (`pass`) is on to hide the author. `data` is
  * the method's argument, and `nonce` gives otherwise equal calls different rumor ids. Calls are ordered by `count`, a
- * hybrid logical timestamp, and the rumor's id breaks ties.
+ * hybrid logical timestamp, and the rumor's id breaks ties. A negative `nonce` marks an atomic call, which has no
+ * effect if it throws.
  */
 import type { Bowl, Mark } from '../../../base/agent.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
@@ -21,6 +22,7 @@ import {
   type MarkVerdict,
 } from '../../../marks/define-marks.ts';
 import { copyData, decodePayload } from '../../../marks/payload-cbor-codec.ts';
+import { UNDONE_MARK } from '../../../marks/reserved-paths.ts';
 import { validate, type Schema } from '../../../marks/schema-validation.ts';
 
 /** A call's position in the total order: its Lamport timestamp, then its id. */
@@ -78,16 +80,22 @@ export class CallCodec implements MarkCodec {
   readonly #signed: MarkCodec;
   readonly #unsigned: MarkCodec;
   readonly #needsAuthor: boolean;
-  /** Decoded arguments, for as long as the log keeps their calls in RAM. */
-  readonly #inputs = new WeakMap<Call, unknown>();
+  readonly #marksAtomic: boolean;
+  /** Decoded bodies, for as long as the log keeps their calls in RAM. */
+  readonly #bodies = new WeakMap<Call, Body>();
 
-  /** @param needsAuthor whether unsigned calls are invalid */
-  constructor(schemas: ReadonlyMap<Mark, Schema>, needsAuthor: boolean) {
+  /**
+   * @param needsAuthor whether unsigned calls are invalid
+   * @param marksAtomic whether own calls are marked as atomic
+   */
+  constructor(ofMethods: ReadonlyMap<Mark, Schema>, needsAuthor: boolean, marksAtomic = false) {
+    const schemas = new Map(ofMethods).set(UNDONE_MARK, () => null);
     const bodies = [...schemas].map(([method, schema]) => [method, bodySchema(schema)] as const);
     this.#schemas = schemas;
     this.#signed = defineMarks(Object.fromEntries(bodies.map(([name, schema]) => [name, { schema, signed: true }])));
     this.#unsigned = defineMarks(Object.fromEntries(bodies));
     this.#needsAuthor = needsAuthor;
+    this.#marksAtomic = marksAtomic;
   }
 
   has(mark: Mark): boolean {
@@ -106,7 +114,8 @@ export class CallCodec implements MarkCodec {
     bowl: Bowl,
     previous?: Uint8Array,
   ): Uint8Array {
-    const nonce = bowl.random.below(2 ** 21) * 2 ** 32 + bowl.random.below(2 ** 32);
+    const drawn = bowl.random.below(2 ** 21) * 2 ** 32 + bowl.random.below(2 ** 32);
+    const nonce = this.#marksAtomic ? -Math.max(1, drawn) : drawn;
     const marks = isSigned ? this.#signed : this.#unsigned;
     const encode = (body: Body): Uint8Array =>
       encodeChecked(marks, method, body, bowl.limits.maxPayloadBytes, bowl, refuseUnreadable);
@@ -141,18 +150,28 @@ export class CallCodec implements MarkCodec {
    */
   argumentOf(call: Call): unknown {
     const { method, by } = call;
-    const [schema, inputs] = [this.#schemas.get(method), this.#inputs];
+    const schema = this.#schemas.get(method);
     if (schema === undefined) throw new Error(`\`${method}\` is not among \`methods\`.`);
     if (this.#needsAuthor && by === undefined) throw new Error(`This call of \`${method}\` has no author for \`by\`.`);
-    if (!inputs.has(call)) inputs.set(call, inputOf(call));
-    return checked(schema, copyData(inputs.get(call)));
+    return checked(schema, copyData(this.#bodyOf(call).data));
+  }
+
+  /** Call it after {@link argumentOf} has succeeded. */
+  isAtomic(call: Call): boolean {
+    return this.#bodyOf(call).nonce < 0;
+  }
+
+  #bodyOf(call: Call): Body {
+    const body = this.#bodies.get(call) ?? bodyOf(call);
+    this.#bodies.set(call, body);
+    return body;
   }
 }
 
-function inputOf({ method, payload, by }: Call): unknown {
+function bodyOf({ method, payload, by }: Call): Body {
   const decoded = decodePayload(by === undefined ? payload : signedBody(payload));
   if (!decoded.ok) throw new Error(`This call of \`${method}\` cannot be decoded.`);
-  return ((Array.isArray(decoded.value) ? decoded.value[2] : decoded.value) as Body).data;
+  return (Array.isArray(decoded.value) ? decoded.value[2] : decoded.value) as Body;
 }
 
 function bodySchema(argument: Schema): Schema {

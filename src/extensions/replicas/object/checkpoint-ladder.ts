@@ -42,6 +42,7 @@ export class CheckpointLadder {
   /** The checkpoints from before the current replay, newest first. */
   #lengths: readonly number[] = [];
   #isStart = true;
+  #resumed: Checkpoint | undefined;
   /** Rollbacks in a row mostly load the same checkpoint. */
   #loaded: { readonly state: Uint8Array; readonly copy: () => unknown } | undefined;
 
@@ -59,17 +60,25 @@ export class CheckpointLadder {
     const lengths = keys.map((key) => Number(key.slice(CHECKPOINTS.length)));
     this.#lengths = [...lengths, ...this.#unsaved.keys()].sort((a, b) => b - a);
     this.#isStart = isStart;
+    this.#resumed = undefined;
     this.#taken.clear();
     this.#effects = LEGACY_SNAPSHOTS.filter((key) => saved.has(key)).map(forget);
+  }
+
+  /** The current replay has met a failed call, and goes on from its newest checkpoint. */
+  resume(): void {
+    this.#resumed = this.newest;
   }
 
   /** The checkpoints that this code may load, newest first. None covers a count above `maxCount`. */
   *candidates(maxCount: number, bowl: Bowl): Iterable<Checkpoint> {
     const { snapshot, layer } = this.#target;
+    if (this.#resumed !== undefined && this.isWorking) yield this.#resumed;
     for (const length of snapshot === undefined ? [] : this.#lengths) {
       const found = this.#at(length, bowl);
       if (found === undefined || found.last.count > maxCount) continue;
       if (this.#isStart && found.confirmed < found.failures) continue;
+      if (layer === undefined && found.failures > 0 && found.hasUndone !== true) continue;
       if (layer?.accepts(this.stateOf(found)) !== false) yield found;
     }
   }
@@ -96,15 +105,16 @@ export class CheckpointLadder {
     return later === 0 || (later + 1) * bytes * (length / before) <= MAX_CHECKPOINT_BYTES;
   }
 
-  take(position: Omit<Checkpoint, 'version' | 'state' | 'confirmed'>, bowl: Bowl): void {
+  /** @param isKept with `false`, the checkpoint serves only to {@link resume} */
+  take(position: Omit<Checkpoint, 'version' | 'state' | 'confirmed'>, bowl: Bowl, isKept = true): void {
     const { length, failures } = position;
     try {
       const isRepeated = this.#isStart && failures > 0 && this.#at(length, bowl)?.failures === failures;
       const confirmed = isRepeated ? failures : (this.newest?.confirmed ?? 0);
       const state = encodeState(this.#target.snapshot!.save());
       const checkpoint: Checkpoint = { ...position, confirmed, version: this.#version, state };
-      if (length % SNAPSHOT_EVERY !== 0) this.#unsaved.set(length, checkpoint);
-      else this.#save(checkpoint, bowl);
+      if (isKept && length % SNAPSHOT_EVERY !== 0) this.#unsaved.set(length, checkpoint);
+      else if (isKept) this.#save(checkpoint, bowl);
       this.newest = checkpoint;
     } catch (error) {
       this.fail(error);

@@ -10,6 +10,8 @@ export interface CallContext {
   readonly by: PeerId | undefined;
   /** Whether this device signed the call. */
   readonly isMine: boolean;
+  /** Set for a call from before the app used `inPlace` that has no effect if it throws. */
+  readonly isAtomic?: true;
 }
 
 export type StoredCall = readonly [data: unknown, context: CallContext];

@@ -15,7 +15,7 @@ import {
   type WrappedObject,
 } from '../../../base/agent.ts';
 import type { MarkCodec } from '../../../marks/define-marks.ts';
-import { RUMORS_PATH, SOURCE_PATH, UNCONFIRMED_PATH } from '../../../marks/reserved-paths.ts';
+import { RUMORS_PATH, SOURCE_PATH, UNCONFIRMED_PATH, UNDONE_MARK } from '../../../marks/reserved-paths.ts';
 import { rumorId } from '../../../marks/rumor-format.ts';
 import { expectNoPass } from '../../../wrapper/config.ts';
 import { readConfig } from '../../../wrapper/gossip-config-accessors.ts';
@@ -32,6 +32,7 @@ import { adoptedCalls, peekPrevious } from './earlier-data.ts';
 import { GeneratedValues } from './generated-values.ts';
 import { eventEffect } from '../../../wrapper/effects/event-effects.ts';
 import { loadLoggedRun } from './lazy-logged-run.ts';
+import { laterOn } from './object-events.ts';
 import { needsAuthors, type CheckedObject } from './options.ts';
 import { claim, owners } from './object-owners.ts';
 import type { CallReader } from './replica-log.ts';
@@ -44,6 +45,7 @@ import { andThen, attempt, type MaybePromise } from './maybe-promise.ts';
 /** While pages arrive, a rollback waits about ten times as long as a replay of all calls takes (our choice). */
 const HOLD_MS = { least: 1_000, perCall: 0.1, most: 60_000 };
 const NEARLY_FULL_SHARE = 0.8;
+const UNDONE_WIRE = '/object/undone';
 
 /**
  * Builds the agent that replicates a wrapped object.
@@ -55,7 +57,7 @@ export function objectAgent(target: CheckedObject): {
   readonly marks: MarkCodec;
   readonly wrapped: WrappedObject;
 } {
-  const marks = new CallCodec(target.schemas, needsAuthors(target));
+  const marks = new CallCodec(target.schemas, needsAuthors(target), target.layer === undefined && target.replay);
   let current: ObjectRun | undefined;
   const start = (isFirst: boolean, bowl: Bowl): MaybePromise<readonly Effect[]> => {
     claim(target.object, bowl);
@@ -74,6 +76,7 @@ export function objectAgent(target: CheckedObject): {
     onAgent(wire, sign, bowl) {
       if (wire === RUMORS_PATH) return runOf(bowl)?.receive(sign, bowl);
       if (wire === UNCONFIRMED_PATH && sign.type === 'fact') return (sign.data as ObjectTask)(bowl);
+      if (wire === UNDONE_WIRE && sign.type === 'fact') return runOf(bowl)?.tellUndone(sign.data as Effect, bowl);
       if (wire === PACK_WIRE) return runOf(bowl)?.pack(bowl);
       if (wire === FORGOTTEN_WIRE) return runOf(bowl)?.rebuild(bowl);
       return wire === CAUGHT_UP_WIRE ? runOf(bowl)?.caughtUp(bowl) : undefined;
@@ -129,6 +132,7 @@ class ObjectRun {
     const reader: CallReader<Call> = {
       argumentOf: (call) => codec.argumentOf(call),
       isMine: ({ by }) => by === bowl.our,
+      isAtomic: (call) => codec.isAtomic(call),
       idOf: ({ id }) => id,
     };
     this.replica = new RollbackReplayObject(target, reader, this.#log);
@@ -145,6 +149,7 @@ class ObjectRun {
       ...publishAdopted(this.#log, bowl),
       ...this.#generated.warnings(),
       ...this.#upkeep(bowl),
+      ...this.#notice(bowl),
     ]);
   }
 
@@ -195,7 +200,24 @@ class ObjectRun {
 
   /** Ends each event that may have changed the object. */
   #end(effects: readonly Effect[], bowl: Bowl): readonly Effect[] {
-    return [...effects, ...this.replica.settle(bowl), ...this.#timer(bowl), ...this.#upkeep(bowl)];
+    return [
+      ...effects,
+      ...this.replica.settle(bowl),
+      ...this.#timer(bowl),
+      ...this.#upkeep(bowl),
+      ...this.#notice(bowl),
+    ];
+  }
+
+  /** It gets an event of its own, since a full log must not fail the replay. */
+  #notice(bowl: Bowl): readonly Effect[] {
+    const told = this.replica.undone.takeNotice(bowl);
+    return told === undefined ? [] : [laterOn(UNDONE_WIRE, bowl, told)];
+  }
+
+  tellUndone(told: Effect, bowl: Bowl): MaybePromise<readonly Effect[]> {
+    const made = this.call({ mark: UNDONE_MARK, data: null }, bowl);
+    return andThen(made, (effects) => [...effects.filter(({ type }) => type !== 'reply'), told]);
   }
 
   /** Each page of a long log may sort into the past, so the pages share their rollbacks. */
@@ -233,9 +255,20 @@ class ObjectRun {
     if (this.#target.reset === undefined && this.replica.needsReplayFor(call)) return this.#end(effects, bowl);
     const applied = attempt(
       () => this.#apply(call),
-      (error) => effects.push(...this.replica.failed(call, error)),
+      (error) => andThen(this.#failed(call, error, bowl), (more) => effects.push(...more)),
     );
     return andThen(applied, () => this.#end(effects, bowl));
+  }
+
+  /** The log lacks the call until its event has committed. So this replay undoes it, and the next one reports it. */
+  #failed(call: Call, thrown: unknown, bowl: Bowl): MaybePromise<readonly Effect[]> {
+    const { replica } = this;
+    // After a timeout, other events have run.
+    if (this.#latest !== call || !replica.takeBack(call, thrown)) return replica.failed(call, thrown);
+    return andThen(replica.replay(bowl), (effects) => {
+      replica.defer(call);
+      return effects;
+    });
   }
 
   /** Logs a whole page, and leaves its calls to the replay that the pages share. */
@@ -263,6 +296,7 @@ class ObjectRun {
 
   rebuild(bowl: Bowl): MaybePromise<readonly Effect[]> {
     this.replica.hold.end();
+    this.replica.undone.forget();
     this.#latest = undefined;
     return andThen(this.replica.replay(bowl), (effects) => this.#end(effects, bowl));
   }

@@ -30,6 +30,8 @@ export interface CallReader<Call> {
   argumentOf(call: Call): unknown;
   /** Whether this device signed the call. */
   isMine(call: Call): boolean;
+  /** Whether the call has no effect if it throws. Those of releases up to 0.12 keep what they have changed. */
+  isAtomic?(call: Call): boolean;
   /** The id that the app's streams show. */
   idOf(call: Call): RumorId;
 }
@@ -44,6 +46,8 @@ export interface Checkpoint {
   readonly state: Uint8Array;
   /** How many of the calls threw. */
   readonly failures: number;
+  /** Absent up to 0.12, which took no failed call back. */
+  readonly hasUndone?: true;
   /** The method of a covered call that the app lacks. */
   readonly unknownMethod?: string;
   /** How many of those threw again at a later start, and so not for a passing reason. */

@@ -7,6 +7,7 @@
  */
 import { wait, type Bowl, type Effect } from '../../../base/agent.ts';
 import { hostOf } from '../../../base/wrapper-host.ts';
+import { UNDONE_MARK } from '../../../marks/reserved-paths.ts';
 import { CallClock } from './call-clock.ts';
 import { byOrder, type CallPosition } from './call-codec.ts';
 import { CheckpointLadder, SNAPSHOT_EVERY } from './checkpoint-ladder.ts';
@@ -18,6 +19,7 @@ import { outdated } from './object-events.ts';
 import type { CheckedObject } from './options.ts';
 import type { CallReader, Checkpoint, OrderedCall, ReplicaLog } from './replica-log.ts';
 import { SettleHold } from './settle-hold.ts';
+import { OVER_BUDGET, UndoneCalls } from './undone-calls.ts';
 
 export const REPLAY_WIRE = '/object/replay';
 /** A shorter replay mostly meets calls that a layer has applied lately, and need not apply again (our choice). */
@@ -25,6 +27,8 @@ const LONG_REPLAY = 4_096;
 
 /** The calls applied to each object without `reset`. Like the object, the set outlives a restart of the agent. */
 const appliedTo = new WeakMap<object, Set<string>>();
+
+const UNDOES = { hasUndone: true } as const;
 
 type Result = MaybePromise<readonly Effect[]>;
 
@@ -35,9 +39,22 @@ interface Rewound<Call> {
   readonly base?: Checkpoint;
 }
 
+/** One replay. It takes a further pass after each call that it has to take back. */
+interface Replay<Call extends OrderedCall> {
+  readonly epoch: object;
+  readonly failed: FailedCalls<Call>;
+  /** The number of calls whose failures earlier passes have noted. */
+  noted: number;
+  /** The call that has ended the latest pass. */
+  culprit?: string;
+  /** Set at its end. */
+  effects?: readonly Effect[];
+}
+
 export class RollbackReplayObject<Call extends OrderedCall> {
   readonly clock: CallClock;
   readonly hold: SettleHold = new SettleHold();
+  readonly undone: UndoneCalls;
   /** True while a shared method, `reset` or `load` runs. */
   isInside = false;
   readonly #target: CheckedObject;
@@ -46,6 +63,8 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   readonly #ladder: CheckpointLadder;
   /** The applied call that sorts last. */
   #last: CallPosition | undefined;
+  /** The call whose method ran last. One with an invalid argument throws before that. */
+  #entered: Call | undefined;
   #length = 0;
   #checkpointDueAt = SNAPSHOT_EVERY;
   /** The lowest count that came out of order since the last replay. */
@@ -53,6 +72,7 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   #isOutOfOrder = false;
   #isSettled = false;
   #hasWarned = false;
+  #hasWarnedOfBudget = false;
   #isOutdated = false;
   #epoch: object = {};
 
@@ -61,6 +81,7 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     this.#reader = reader;
     this.#log = log;
     this.#ladder = new CheckpointLadder(target);
+    this.undone = new UndoneCalls(target.snapshot !== undefined);
     this.clock = new CallClock(target.layer === undefined ? 'minutes' : 'ms');
   }
 
@@ -149,10 +170,19 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     this.#isOutOfOrder = true;
   }
 
+  /** After {@link apply} threw: whether the call must have no effect. A replay is then due, which reports it. */
+  takeBack(call: Call, thrown: unknown): boolean {
+    if (!this.#mustUndo(call, this.#length - 1)) return false;
+    if (!this.#isOutOfOrder) this.undone.add(call, this.#length - 1, thrown);
+    this.defer(call);
+    return true;
+  }
+
   /** Reports that {@link apply} threw, unless a replay is going to try the call again. */
   failed(call: Call, thrown: unknown): readonly Effect[] {
     if (this.#isOutOfOrder) return [];
-    return [...new FailedCalls(this.#reader).add(call, thrown).report(), ...this.#warnIfUnknown(call.method)];
+    const failures = new FailedCalls(this.#reader).add(call, thrown).report();
+    return [...failures, ...this.#warnIfUnknown(call.method), ...this.#warnIfOverBudget()];
   }
 
   /**
@@ -166,7 +196,15 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     this.#isOutOfOrder = this.#target.reset !== undefined;
     this.#isSettled = false;
     this.#ladder.begin(isStart, bowl);
-    return andThen(this.#rewind(bowl), (rewound) => (this.#epoch === epoch ? this.#rollForward(rewound, bowl) : []));
+    const replay: Replay<Call> = { epoch, failed: new FailedCalls(this.#reader), noted: 0 };
+    const isOver = (): boolean => this.#epoch !== epoch || replay.effects !== undefined;
+    const pass = (): MaybePromise =>
+      andThen(this.#rewind(bowl), (rewound) => (isOver() ? undefined : this.#rollForward(rewound, replay, bowl)));
+    const passes = { next: () => ({ done: isOver(), value: undefined }) as IteratorResult<undefined> };
+    return andThen(
+      inSequence(passes, pass, () => true),
+      () => replay.effects ?? [],
+    );
   }
 
   #rewind(bowl: Bowl): MaybePromise<Rewound<Call>> {
@@ -193,43 +231,90 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     return fromNothing();
   }
 
-  #rollForward({ calls, total, base }: Rewound<Call>, bowl: Bowl): Result {
-    const [ladder, epoch, failed] = [this.#ladder, this.#epoch, new FailedCalls(this.#reader)];
+  /** Runs one pass. It ends early at a call that throws, which the next pass leaves out. */
+  #rollForward({ calls, total, base }: Rewound<Call>, replay: Replay<Call>, bowl: Bowl): MaybePromise {
+    const [ladder, { epoch }] = [this.#ladder, replay];
     ladder.rebase(base, total);
+    this.undone.beginPass();
     this.clock.latest = Math.max(this.clock.latest, base?.clock ?? 0);
     [this.#last, this.#length] = [base?.last, base?.length ?? 0];
     const settledUpTo = total - this.#length > LONG_REPLAY ? total - (total % SNAPSHOT_EVERY) : 0;
     let unknownMethod = base?.unknownMethod;
-    const checkpoint = ({ count, id }: Call): void => {
-      const [length, last, failures] = [this.#length, { count, id }, (base?.failures ?? 0) + failed.count];
-      const mark = this.#epoch === epoch ? this.#log.mark(last, total - length) : undefined;
-      const unknown = unknownMethod !== undefined && { unknownMethod };
-      if (mark !== undefined) ladder.take({ length, last, mark, failures, ...unknown, clock: this.clock.latest }, bowl);
+    let failures = base?.failures ?? 0;
+    let isCutShort = false;
+    const checkpoint = ({ count, id }: Call, isKept: boolean): void => {
+      const [length, last] = [this.#length, { count, id }];
+      const mark = this.#epoch === epoch && !isCutShort ? this.#log.mark(last, total - length) : undefined;
+      const rare = { ...(unknownMethod !== undefined && { unknownMethod }), ...(failures > 0 && UNDOES) };
+      if (mark !== undefined)
+        ladder.take({ length, last, mark, failures, ...rare, clock: this.clock.latest }, bowl, isKept);
+    };
+    // A call that throws does so at every node, so it must not block the calls after it.
+    const fail = (call: Call, thrown: unknown): void => {
+      failures += 1;
+      if (this.#length > replay.noted) replay.failed.add(call, thrown);
+    };
+    const threw = (call: Call, thrown: unknown): void => {
+      if (this.#epoch !== epoch || !this.#mustUndo(call, this.#length - 1)) return fail(call, thrown);
+      this.undone.add(call, this.#length - 1, thrown);
+      replay.noted = Math.max(replay.noted, this.#length - 1);
+      replay.culprit = call.id;
+      isCutShort = true;
     };
     const each = (call: Call): MaybePromise<unknown> => {
       this.clock.witness(call.count);
       this.#last = call;
       this.#length += 1;
-      if (!this.#target.methods.has(call.method)) unknownMethod = call.method;
+      if (!this.#knows(call.method)) unknownMethod = call.method;
       if (this.#target.reset === undefined && this.#applied.has(call.key ?? call.id)) return undefined;
-      // A call that throws does so at every node, so it must not block the calls after it.
-      const applied = attempt(
-        () => this.#invoke(call),
-        (error) => failed.add(call, error),
-      );
-      if (ladder.wants(this.#length, total)) return andThen(applied, () => checkpoint(call));
+      const skipped = this.undone.skip(call, this.#length - 1);
+      if (skipped !== undefined && this.#reader.isMine(call)) this.undone.noteOwn();
+      const applied = skipped
+        ? fail(call, skipped.thrown)
+        : attempt(
+            () => this.#invoke(call),
+            (error) => threw(call, error),
+          );
+      if (ladder.wants(this.#length, total)) return andThen(applied, () => checkpoint(call, true));
+      // So the next failure replays only the calls from here on.
+      if (skipped !== undefined && call.id === replay.culprit && ladder.isWorking) checkpoint(call, false);
       if (this.#length < settledUpTo) this.#target.layer?.passed?.();
       return applied;
     };
-    return andThen(this.forEach(calls, each, bowl), () => {
-      if (this.#epoch !== epoch) return [];
-      this.#target.layer?.replayed?.();
-      this.#isOutOfOrder = false;
-      this.#lowestLate = Infinity;
-      this.#checkpointDueAt = (Math.floor(this.#length / SNAPSHOT_EVERY) + 1) * SNAPSHOT_EVERY;
-      if (ladder.newest !== undefined) this.#log.release?.(ladder.newest);
-      return [...ladder.end(), ...failed.report(), ...this.#warnIfUnknown(unknownMethod), ...this.#warnIfSlow()];
+    const rest = calls[Symbol.iterator]();
+    const next = (): IteratorResult<Call> => (isCutShort ? { done: true, value: undefined } : rest.next());
+    return andThen(this.forEach({ [Symbol.iterator]: () => ({ next }) }, each, bowl), () => {
+      if (this.#epoch !== epoch) return;
+      if (isCutShort) ladder.resume();
+      else replay.effects = this.#endReplay(replay, unknownMethod);
     });
+  }
+
+  #endReplay({ failed }: Replay<Call>, unknownMethod: string | undefined): readonly Effect[] {
+    const ladder = this.#ladder;
+    this.#target.layer?.replayed?.();
+    this.#isOutOfOrder = false;
+    this.#lowestLate = Infinity;
+    this.#checkpointDueAt = (Math.floor(this.#length / SNAPSHOT_EVERY) + 1) * SNAPSHOT_EVERY;
+    if (ladder.newest !== undefined) this.#log.release?.(ladder.newest);
+    // With checkpoints it is cheap to try a failed call again.
+    if (ladder.isWorking) this.undone.forget();
+    const warnings = [...this.#warnIfUnknown(unknownMethod), ...this.#warnIfSlow(), ...this.#warnIfOverBudget()];
+    return [...ladder.end(), ...failed.report(), ...warnings];
+  }
+
+  /** A layer takes its calls back itself, and an object without `reset` cannot. */
+  #mustUndo(call: Call, before: number): boolean {
+    const { reset, layer } = this.#target;
+    if (reset === undefined || layer !== undefined || this.#entered !== call) return false;
+    if (this.#reader.isAtomic?.(call) !== true) return false;
+    const isAffordable = this.undone.affords(before);
+    this.undone.isOverBudget ||= !isAffordable;
+    return isAffordable;
+  }
+
+  #knows(method: string): boolean {
+    return this.#target.methods.has(method) || method === UNDONE_MARK;
   }
 
   /** Visits items until the epoch ends. `handlerTimeoutMs` applies to each of them, and not to their sum. */
@@ -242,7 +327,7 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 
   #warnIfUnknown(method: string | undefined): readonly Effect[] {
-    if (this.#isOutdated || method === undefined || this.#target.methods.has(method)) return [];
+    if (this.#isOutdated || method === undefined || this.#knows(method)) return [];
     this.#isOutdated = true;
     return [outdated(method)];
   }
@@ -253,6 +338,12 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     this.#hasWarned = true;
     const reason = 'Each start and each concurrent call replays all calls. Give `withGossip` the option `snapshot`.';
     return [eventEffect({ name: 'slow-replay', reason, count: this.#length })];
+  }
+
+  #warnIfOverBudget(): readonly Effect[] {
+    if (this.#hasWarnedOfBudget || !this.undone.isOverBudget) return [];
+    this.#hasWarnedOfBudget = true;
+    return [eventEffect({ name: 'slow-replay', reason: OVER_BUDGET })];
   }
 
   #noteIfLate(call: Call): boolean {
@@ -271,20 +362,26 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   #invoke(call: Call): MaybePromise<unknown> {
     const { methods, reset, replay, by, layer } = this.#target;
     if (replay && reset === undefined) this.#applied.add(call.key ?? call.id);
+    if (call.method === UNDONE_MARK) return undefined;
+    this.#entered = undefined;
     const data = this.#reader.argumentOf(call);
+    this.#entered = call;
     const method = methods.get(call.method)!;
     if (layer === undefined) return this.#enter(() => (by ? method(data, call.by) : method(data)));
     return this.#enter(() => method(data, this.#contextOf(call)));
   }
 
   #contextOf(call: Call): CallContext {
-    return { id: call.id, count: call.count, by: call.by, isMine: this.#reader.isMine(call) };
+    const context = { id: call.id, count: call.count, by: call.by, isMine: this.#reader.isMine(call) };
+    const isAtomic = this.#target.layer?.isData !== true && this.#reader.isAtomic?.(call) === true;
+    return isAtomic ? { ...context, isAtomic } : context;
   }
 
   *#stored(): Generator<StoredCall | undefined> {
     for (const call of this.#log.all?.() ?? this.#log.since()!)
       try {
-        yield call && [this.#reader.argumentOf(call), this.#contextOf(call)];
+        const isRead = call !== undefined && call.method !== UNDONE_MARK;
+        yield isRead ? [this.#reader.argumentOf(call), this.#contextOf(call)] : undefined;
       } catch {
         yield undefined; // A replay skips it, too.
       }

@@ -150,14 +150,14 @@ describe('a call', () => {
     expect(await app.call.addOnce('milk').catch(() => list.items)).toEqual(['milk']);
   });
 
-  test('that throws in its final position is reported, and holds up no later call', async () => {
+  test('that throws in its final position is reported, has no effect, and holds up no later call', async () => {
     const [ann, bob] = await people(2);
     const failed = [ann, bob].map(({ app }) => next(app.events$, ({ name }) => name === 'call-failed'));
     for (const { app } of [ann, bob]) await app.call.addOnce('milk');
     await ann.app.call.add('eggs');
     await befriend(ann.node, bob.node);
     for (const event of await Promise.all(failed)) expect(event.reason).toBe('milk is there already');
-    await converge([ann, bob], 3);
+    await converge([ann, bob], 2);
   });
 
   test('from inside a shared method is refused, and so is the outer call', async () => {
