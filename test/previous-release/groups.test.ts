@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { whenSaved } from '../../src/integrations/yjs/index.ts';
 import { hasPhoto, linesIn, namesIn, sendPhoto, textOf, type Post } from './apps.ts';
 import { BOTH_ROLES, MixedNetwork, today } from './mixed-network.ts';
 
@@ -108,4 +109,44 @@ describe.each(BOTH_ROLES)('a group that Ann founds on %s, with members on the ot
       expect(await network.until(hasPhoto(atBob))).toBe(true);
     },
   );
+});
+
+test('members on the previous release end with the same document after undone edits', async () => {
+  const network = new MixedNetwork();
+  const [ann, bob] = [await network.device(BOTH_ROLES[0]![2], 'Ann'), await network.device(today, 'Bob')];
+  const atAnn = await ann.group('trip');
+  const atBob = await bob.accept(await network.until(atAnn.invite()));
+  const [hers, his] = [ann.release.openDoc(atAnn), today.openDoc(atBob)];
+  hers.getArray('list').push(['milk']);
+  hers.getMap('map').set('cover', 'none');
+  await network.settle();
+  await network.settle(atAnn.setRole(bob.id, 'reader'));
+  his.getArray('list').delete(0);
+  his.getArray('list').push(['typed as a reader']);
+  his.getMap('map').set('cover', 'of a reader');
+  await network.settle();
+  await network.settle(atAnn.setRole(bob.id, 'member'));
+  const picture = new Uint8Array(4_000_000);
+  his.getMap('map').set('cover', picture);
+  his.getArray('list').push([picture]);
+  his.getArray('list').push(['tea']);
+  await expect(network.until(whenSaved(his))).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
+  await network.settle();
+  his.getArray('list').push(['jam']);
+  await network.settle(whenSaved(his));
+  const events = bob.problems.splice(0).map((event) => [event.name, (event as { value?: Uint8Array }).value?.length]);
+  expect(events).toEqual([
+    ['not-saved', undefined],
+    ['too-large', picture.length],
+    ['too-large', picture.length],
+  ]);
+  await ann.stop();
+  await bob.stop();
+  const again = today.openDoc(await (await bob.start()).group('trip'));
+  await network.settle();
+  for (const doc of [hers, his, again])
+    expect([doc.getArray('list').toJSON(), doc.getMap('map').toJSON()]).toEqual([
+      ['milk', 'tea', 'jam'],
+      { cover: 'none' },
+    ]);
 });

@@ -23,8 +23,8 @@ export function draftsOf(group: DocumentGroup, name?: string): readonly Disconne
 
 /**
  * Saves a document's edits while its provider is disconnected. The members get them once the provider reconnects or
- * ends, or the document is opened again. Edits that the user makes in the reader role must not reach the group, so this
- * class saves a copy of the document without them.
+ * ends, or the document is opened again. A reader's document may have content that must not reach the group, so this
+ * class saves a copy of the document without it.
  */
 export class DisconnectedEditSaver implements Companion {
   /** The name of the document in the group. */

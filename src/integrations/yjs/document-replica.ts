@@ -18,13 +18,13 @@ import { MAX_KIND_CHARACTERS } from './ephemeral-kind.ts';
 import { mergeChanges } from './batched-update-merger.ts';
 import { nextPart } from './update-splitter.ts';
 import { draftKey, draftsOf, type DisconnectedEditSaver } from './disconnected-edit-saver.ts';
-import { isReadOnly, ReadOnlyReplica } from './read-only-replica.ts';
+import { EditGuard } from './edit-guard.ts';
+import { MAX_VALUE_BYTES, readOnlyReason } from './edit-rule.ts';
+import { ReadOnlyReplica } from './read-only-replica.ts';
 import { StoredDocument, type LoadedDocument, type Summary } from './stored-document.ts';
 
 /** An update of this size or more is left to anti-entropy instead of broadcast (our choice: half a payload). */
 const MAX_LIVE_BYTES = 32_768;
-/** The largest value that syncs. Members accept deltas of up to 4 MiB, and a part holds other updates, too. */
-const MAX_VALUE_BYTES: number = 3.5 * 2 ** 20;
 /** How long `whenSynced` waits for the next part of a delta. `MAX_SYNC_MS` bounds the whole wait. */
 const SYNC_MS = 5_000;
 const MAX_SYNC_MS = 60_000;
@@ -152,8 +152,8 @@ export class DocumentReplica implements Companion {
     this.#group = group;
     this.#name = name;
     this.#disk = new DocumentOnDisk(group, name, {
-      doc: () => this.#primary!.doc,
-      snapshot: () => this.#primary!.yjs.encodeStateAsUpdate(this.#primary!.doc),
+      doc: () => settled(this.#primary!.doc),
+      snapshot: () => this.#primary!.yjs.encodeStateAsUpdate(settled(this.#primary!.doc)),
       merged: (changes) => mergeChanges(this.#primary!.yjs, changes),
       found: (changes) => this.#found(changes),
     });
@@ -211,13 +211,15 @@ export class DocumentReplica implements Companion {
 
   /**
    * Resolves when all updates so far are on disk. Rejects if they cannot be saved.
-   * @param doc if given, the call also rejects if this document has edits that were withheld, or made after it detached
+   * @param doc if given, the call also rejects if this document has edits that were refused, or made after it detached
    */
   async whenSaved(doc?: Y.Doc): Promise<void> {
-    // A document that was just attached joins in the next microtask.
+    const refusal = doc && EditGuard.of(doc)?.error;
+    // A document that was just attached joins in the next microtask, and a refused edit is undone in it.
     await Promise.resolve();
     await this.#disk.whenSaved();
     if (doc === undefined) return;
+    if (refusal !== undefined) throw refusal;
     const attached = this.#attached.get(doc);
     if (attached?.copy?.isBehind === true && summaryOf({ ...attached, doc })[1] !== summaryOf(attached)[1])
       throw this.#group.refusal('reader');
@@ -289,7 +291,7 @@ export class DocumentReplica implements Companion {
   #join(attached: Attached): void {
     if (attached.stop !== undefined) return;
     const { doc, yjs } = attached;
-    const isEmpty = doc.store.clients.size === 0;
+    const isEmpty = settled(doc).store.clients.size === 0;
     const before = this.#primary;
     const wasOpen = this.#isOpen;
     if (before === undefined) {
@@ -299,6 +301,7 @@ export class DocumentReplica implements Companion {
       if (!isEmpty) this.#disk.save(undefined, true);
     } else if (before.doc === doc) this.#primary = attached;
     else {
+      settled(before.doc);
       const [vector, state] = this.#currentSummary;
       applyAll(attached, [before.yjs.encodeStateAsUpdate(before.doc, yjs.encodeStateVector(doc))]);
       if (!this.#isOpen) this.#primary = attached;
@@ -329,7 +332,7 @@ export class DocumentReplica implements Companion {
     attached.stop = () => doc.off('update', changed);
   }
 
-  /** Swaps in a read-only replica for the app's document before a reader's first edit applies. */
+  /** Swaps in a read-only replica for the app's document before a reader's first transaction applies. */
   #guard(attached: Attached): void {
     const [group, { doc, yjs, origins }] = [this.#group, attached];
     const replace = (): void => {
@@ -340,8 +343,9 @@ export class DocumentReplica implements Companion {
       Object.assign(attached, { doc: copy.doc, copy, unguard: () => copy.stop() });
       if (hasJoined) this.#listen(attached);
     };
-    if (isReadOnly(group, doc)) return replace();
-    const look = ({ origin }: Y.Transaction): void => void (!origins.has(origin) && group.isReader && replace());
+    const isReadOnly = (): boolean => readOnlyReason(group) !== undefined;
+    if (isReadOnly()) return replace();
+    const look = ({ origin }: Y.Transaction): void => void (!origins.has(origin) && isReadOnly() && replace());
     doc.on('beforeTransaction', look);
     attached.unguard = () => doc.off('beforeTransaction', look);
   }
@@ -424,7 +428,7 @@ export class DocumentReplica implements Companion {
 
   /** @returns whether the update changed the document @throws Error if the update is malformed */
   #apply(update: Uint8Array): boolean {
-    const { store } = this.#primary!.doc;
+    const { store } = settled(this.#primary!.doc);
     const before = this.#revision;
     const { pendingStructs, pendingDs } = store;
     applyAll(this.#primary!, [update]);
@@ -472,7 +476,7 @@ export class DocumentReplica implements Companion {
     // Restart the linger timer, so that the peer has time to fetch the remaining parts.
     if (!this.#isOpen) void this.#endSoon();
     const { doc, yjs } = this.#primary!;
-    if (doc.store.clients.size === 0) return undefined;
+    if (settled(doc).store.clients.size === 0) return undefined;
     const part = nextPart(yjs, doc, isBytes(vector) ? vector : undefined, {
       maxBytes,
       maxValueBytes: MAX_VALUE_BYTES,
@@ -531,13 +535,19 @@ documentLibrary.shareStored = (group: DocumentGroup) => DocumentReplica.shareSto
 documentLibrary.fetch = (group: DocumentGroup, names) => DocumentReplica.fetch(group, names);
 documentLibrary.merge = (group, name, update) => DocumentReplica.merge(group as DocumentGroup, name, update);
 
+/** The document without the refused edits that still wait for their undo. */
+function settled(doc: Y.Doc): Y.Doc {
+  EditGuard.of(doc)?.settle();
+  return doc;
+}
+
 function summaryOf({ doc, yjs }: Pick<Attached, 'doc' | 'yjs'>): Summary {
-  return [yjs.encodeStateVector(doc), shortHash(yjs.encodeSnapshot(yjs.snapshot(doc)))];
+  return [yjs.encodeStateVector(settled(doc)), shortHash(yjs.encodeSnapshot(yjs.snapshot(doc)))];
 }
 
 function applyAll({ doc, yjs, origins }: Attached, updates: readonly Uint8Array[]): void {
   const [origin] = origins;
-  yjs.transact(doc, () => updates.forEach((update) => yjs.applyUpdate(doc, update, origin)), origin);
+  yjs.transact(settled(doc), () => updates.forEach((update) => yjs.applyUpdate(doc, update, origin)), origin);
 }
 
 function emptyCopy(yjs: Yjs, gc: boolean): Attached {
@@ -546,6 +556,6 @@ function emptyCopy(yjs: Yjs, gc: boolean): Attached {
 
 function copyOf({ doc, yjs }: Attached, more: readonly Uint8Array[] = []): Attached {
   const copy = emptyCopy(yjs, doc.gc);
-  applyAll(copy, [yjs.encodeStateAsUpdate(doc), ...more]);
+  applyAll(copy, [yjs.encodeStateAsUpdate(settled(doc)), ...more]);
   return copy;
 }

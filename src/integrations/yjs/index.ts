@@ -48,7 +48,9 @@ export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
 
 /**
  * Resolves once every change so far is on this device's disk, in each group that shares the document. It rejects if a
- * change cannot be saved, with `HEARSAY_REFUSED` for a reader's change, with `HEARSAY_CLOSED` for a change after its
+ * change cannot be saved, or if the latest change was undone: with `HEARSAY_REFUSED` for a reader's,
+ * `HEARSAY_NOT_A_MEMBER` for a removed device's, and `HEARSAY_TOO_LARGE` for a large value. It rejects with
+ * `HEARSAY_CLOSED` for a change after its
  * provider or group was closed, and with `HEARSAY_BAD_CONFIG` if no group has ever shared the document.
  * @beta
  * @example list.push(['milk']); await whenSaved(doc);

@@ -1,30 +1,21 @@
 /**
- * Enforces the reader role on a Yjs document. The group syncs this copy instead of the app's `Y.Doc`. The copy gets the
- * other members' updates, but none that the app makes while its user is a reader. A reader's device can thus save and
- * forward the others' edits without spreading its own.
+ * Keeps content that a reader's `Y.Doc` has from elsewhere out of the group: what it had before it was connected, and
+ * the updates of other providers. The group syncs this copy instead of the app's `Y.Doc`, so a reader's device can save
+ * and forward the members' edits. The reader's own edits never get here: `edit-guard.ts` undoes them.
  */
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../extensions/groups/api/group-internals.ts';
+import { EditGuard, UNDO } from './edit-guard.ts';
+import { readOnlyReason } from './edit-rule.ts';
 import type { Yjs } from './imported-yjs.ts';
 
 export interface ReadOnlyReplicaPort {
   readonly yjs: Yjs;
   /** The transaction origins of updates from the group. The app's observers see the first one. */
   readonly origins: ReadonlySet<unknown>;
-  readonly group: Pick<DocumentGroup, 'isReader' | 'people' | 'warn'>;
-  /** The document's name in the group, for the `not-saved` event at the first edit that is withheld. */
+  readonly group: DocumentGroup;
+  /** The document's name in the group, for the `not-saved` event at the first update that is withheld. */
   readonly name: string;
-}
-
-/** The app's documents that may have edits of a reader, which can date from before the document was opened. */
-const editedByReader = new WeakSet<Y.Doc>();
-
-/**
- * Whether the app's edits of this document must be neither saved nor sent. A removal ends the reader role, but gives no
- * right to write: saving a later edit would also save the withheld ones, and a new invite would publish them.
- */
-export function isReadOnly(group: ReadOnlyReplicaPort['group'], doc: Y.Doc): boolean {
-  return group.isReader || (editedByReader.has(doc) && !group.people.some(({ me }) => me));
 }
 
 export class ReadOnlyReplica {
@@ -39,7 +30,6 @@ export class ReadOnlyReplica {
   constructor(appDoc: Y.Doc, isShared: boolean, port: ReadOnlyReplicaPort) {
     const { yjs } = port;
     [this.#appDoc, this.#port, this.isBehind] = [appDoc, port, !isShared];
-    if (port.group.isReader) editedByReader.add(appDoc);
     this.doc = new yjs.Doc({ gc: appDoc.gc });
     if (isShared) yjs.applyUpdate(this.doc, yjs.encodeStateAsUpdate(appDoc));
     this.doc.on('update', this.#toApp);
@@ -54,8 +44,10 @@ export class ReadOnlyReplica {
   readonly #toApp = (update: Uint8Array, from: unknown): void => {
     const { yjs, origins } = this.#port;
     const [origin] = origins;
+    if (from === this) return;
+    EditGuard.of(this.#appDoc)?.settle();
     try {
-      if (from !== this) yjs.transact(this.#appDoc, () => yjs.applyUpdate(this.#appDoc, update, origin), origin);
+      yjs.transact(this.#appDoc, () => yjs.applyUpdate(this.#appDoc, update, origin), origin);
     } catch {
       // One of the app's observers threw. The update was applied nevertheless.
     }
@@ -65,16 +57,16 @@ export class ReadOnlyReplica {
     const { yjs, origins, group, name } = this.#port;
     if (origins.has(origin)) return;
     const wasBehind = this.isBehind;
-    this.isBehind = isReadOnly(group, this.#appDoc);
-    if (this.isBehind) editedByReader.add(this.#appDoc);
+    this.isBehind = readOnlyReason(group) !== undefined;
+    if (this.isBehind && origin === UNDO) return;
     if (this.isBehind && !this.#hasWarned)
       group.warn({
         name: 'not-saved',
-        reason: `you can only read in this group, so your changes of ${name} are neither saved nor sent`,
+        reason: `you may not write in this group, so the updates of ${name} from elsewhere are neither saved nor sent`,
       });
     this.#hasWarned = this.isBehind;
     if (this.isBehind) return;
-    // After a promotion, a new edit depends on the withheld ones, so they are sent with it.
+    // After a promotion, a new edit may depend on what was withheld, so that is sent with it.
     const unsent = wasBehind ? yjs.encodeStateAsUpdate(this.#appDoc, yjs.encodeStateVector(this.doc)) : update;
     yjs.applyUpdate(this.doc, unsent, this);
   };

@@ -37,6 +37,8 @@ interface ClientCursor {
 
 /** The smallest piece into which a value is split to fill a part (our choice). */
 const MIN_PIECE_BYTES = 1_024;
+/** The room for the id by which a split value names its left neighbour. */
+const MAX_ID_BYTES = 16;
 
 /**
  * Encodes the first part of the delta that a peer with this state vector needs. A deletion travels with the text that
@@ -45,6 +47,27 @@ const MIN_PIECE_BYTES = 1_024;
  */
 export function nextPart(yjs: Yjs, doc: Y.Doc, vector: Uint8Array | undefined, limits: PartLimits): UpdatePart {
   return new PartWriter(yjs, doc, vector, limits).write();
+}
+
+/** The first value of these items that {@link nextPart} would leave out. A text is never one, since it can be split. */
+export function largeValueIn(
+  yjs: Yjs,
+  items: readonly Y.Item[],
+  maxValueBytes: number,
+): { readonly value: unknown } | undefined {
+  for (const item of items) {
+    if (isText(item) || encoded(yjs, item, 0, item.length).length <= maxValueBytes) continue;
+    const values = item.content instanceof yjs.ContentFormat ? [item.content.value] : item.content.getContent();
+    const sizeAt = (at: number): number => encoded(yjs, oneValueOf(yjs, item, at), 0, 1).length;
+    const at = values.findIndex((_, index) => item.length === 1 || sizeAt(index) + MAX_ID_BYTES > maxValueBytes);
+    if (at >= 0) return { value: values[at] };
+  }
+  return undefined;
+}
+
+function oneValueOf(yjs: Yjs, item: Y.Item, at: number): Struct {
+  const content = new yjs.ContentAny(item.content.getContent().slice(at, at + 1));
+  return Object.create(item, { content: { value: content }, length: { value: 1 } }) as Struct;
 }
 
 class PartWriter {
@@ -116,16 +139,16 @@ class PartWriter {
     const room = Math.max(this.#limits.maxBytes - this.#bytes, MIN_PIECE_BYTES);
     // A character takes at least one byte. The size of other values is known only after encoding.
     let end = cutAt(struct, offset, offset + (isText(struct) ? room : 1));
-    let bytes = this.#encoded(struct, offset, end);
+    let bytes = encoded(this.#yjs, struct, offset, end);
     while (bytes.length < room / 2 && end < struct.length) {
       end = cutAt(struct, offset, 2 * end - offset);
-      bytes = this.#encoded(struct, offset, end);
+      bytes = encoded(this.#yjs, struct, offset, end);
     }
     while (bytes.length > 3 * room && end > offset + 1) {
       const smaller = cutAt(struct, offset, Math.floor((offset + end) / 2));
       if (smaller === end) break;
       end = smaller;
-      bytes = this.#encoded(struct, offset, end);
+      bytes = encoded(this.#yjs, struct, offset, end);
     }
     if (bytes.length > this.#limits.maxValueBytes) return false;
     cursor.written.push(bytes);
@@ -133,12 +156,6 @@ class PartWriter {
     cursor.clock = struct.id.clock + end;
     if (end === struct.length) cursor.index += 1;
     return true;
-  }
-
-  #encoded(struct: Struct, offset: number, end: number): Uint8Array {
-    const encoder = new this.#yjs.UpdateEncoderV1();
-    beginningOf(struct, end).write(encoder, offset);
-    return encoder.toUint8Array();
   }
 
   /** The delete set: the number of clients, then for each its id, its number of ranges, and each clock and length. */
@@ -163,6 +180,12 @@ class PartWriter {
     for (const number of numbers) encoder.writeLen(number);
     return encoder.toUint8Array();
   }
+}
+
+function encoded(yjs: Yjs, struct: Struct, offset: number, end: number): Uint8Array {
+  const encoder = new yjs.UpdateEncoderV1();
+  beginningOf(struct, end).write(encoder, offset);
+  return encoder.toUint8Array();
 }
 
 /** Decodes a state vector. A malformed one counts as empty. */

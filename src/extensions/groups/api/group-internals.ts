@@ -40,7 +40,7 @@ export interface DocumentGroup
     Commands<'documents' | 'save' | 'sendEphemeral' | 'unconfirmedData'> {
   /** The replicas of `group.share`, by name. */
   readonly replicas: AppReplicaRegistry;
-  readonly shell: Pick<GroupShell, 'core' | 'saved' | 'savedKeys' | 'savedValue'>;
+  readonly shell: Pick<GroupShell, 'core' | 'members' | 'our' | 'saved' | 'savedKeys' | 'savedValue'>;
   readonly files: Pick<AttachmentLifecycle, 'isOwn' | 'isForeign' | 'adopt' | 'ownFilesChanged'>;
   readonly isEnding: boolean;
   /** The ephemeral messages that members send with `core.sendEphemeral`. Completes when the group closes. */

@@ -300,7 +300,7 @@ function documentAt(
   return { doc, list, provider: new HearsayProvider(trip, doc) };
 }
 
-test("a reader's changes of a document stay in that Y.Doc, while the reader saves and relays those of others", async () => {
+test("a reader's changes of a document are undone, while the reader saves and relays those of others", async () => {
   const world = new Timed();
   const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
   const [anns, bobs] = [documentAt(ann), documentAt(bob, 'member')];
@@ -312,7 +312,7 @@ test("a reader's changes of a document stay in that Y.Doc, while the reader save
   await world.settle();
   expect([anns.list.toArray(), bobs.list.toArray()]).toEqual([
     ['owner', 'member'],
-    ['owner', 'reader'],
+    ['owner', 'member'],
   ]);
   await expect(world.until(whenSaved(bobs.doc))).rejects.toMatchObject(REFUSED);
   expect(bob.eventNames).toEqual(['not-saved']);
@@ -325,7 +325,7 @@ test("a reader's changes of a document stay in that Y.Doc, while the reader save
   expect(again.list.toArray().sort()).toEqual(['from elsewhere', 'member', 'owner']);
 });
 
-test("after a promotion, the next change of a former reader's document reaches the members", async () => {
+test("after a promotion, only the next change of a former reader's document reaches the members", async () => {
   const world = new Timed();
   const [ann, bob] = await withReader(world);
   const [anns, bobs] = [documentAt(ann), documentAt(bob)];
@@ -335,7 +335,7 @@ test("after a promotion, the next change of a former reader's document reaches t
   expect(anns.list.toArray()).toEqual([]);
   bobs.list.push(['member']);
   await done(world, whenSaved(bobs.doc));
-  expect(anns.list.toArray()).toEqual(['reader', 'member']);
+  expect(anns.list.toArray()).toEqual(['member']);
 });
 
 test("a reader's changes of a disconnected document are neither saved nor sent, unlike those before the demotion", async () => {
@@ -356,8 +356,26 @@ test("a reader's changes of a disconnected document are neither saved nor sent, 
   expect([saved, bob.eventNames]).toMatchObject([{ reason: REFUSED }, ['not-saved']]);
 });
 
+test("a removed member's changes of a document are undone, and none is sent after a new invite", async () => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  const [anns, bobs] = [documentAt(ann, 'milk'), documentAt(bob)];
+  await world.settle();
+  await done(world, ann.trip.remove(bob.id));
+  bobs.list.delete(0);
+  bobs.list.push(['removed']);
+  await world.settle();
+  expect(bobs.list.toArray()).toEqual(['milk']);
+  await bob.join(ann);
+  const again = documentAt(bob);
+  await world.settle();
+  again.list.push(['back']);
+  await world.settle();
+  expect(anns.list.toArray()).toEqual(['milk', 'back']);
+});
+
 test.each(['stays connected', 'disconnects', 'reconnects'])(
-  "a reader's withheld changes stay unsaved after a removal, while the provider %s",
+  'changes after a removal are undone, also for a later admission, while the provider %s',
   async (how) => {
     const world = new Timed();
     const [ann, bob] = await withReader(world);
@@ -369,7 +387,8 @@ test.each(['stays connected', 'disconnects', 'reconnects'])(
     await world.settle();
     if (how === 'reconnects') bobs.provider.connect();
     bobs.list.push(['removed']);
-    await expect(world.until(whenSaved(bobs.doc))).rejects.toMatchObject(REFUSED);
+    await expect(world.until(whenSaved(bobs.doc))).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });
+    expect(bobs.list.toArray()).toEqual([]);
     await bob.stop();
     await (await bob.start()).join(ann);
     const again = documentAt(bob);
@@ -378,7 +397,7 @@ test.each(['stays connected', 'disconnects', 'reconnects'])(
   },
 );
 
-test('withheld changes stay unsaved after a disconnect, until the first change after a promotion', async () => {
+test("a reader's changes stay undone after a disconnect and a promotion", async () => {
   const world = new Timed();
   const [ann, bob] = await withReader(world);
   const [anns, bobs] = [documentAt(ann), documentAt(bob)];
@@ -392,7 +411,7 @@ test('withheld changes stay unsaved after a disconnect, until the first change a
   await bob.stop();
   documentAt(await bob.start());
   await world.settle();
-  expect(anns.list.toArray()).toEqual(['reader', 'member']);
+  expect(anns.list.toArray()).toEqual(['member']);
 });
 
 test.each([

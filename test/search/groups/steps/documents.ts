@@ -55,7 +55,7 @@ export const DOCUMENTS = {
     (picker) =>
       picker.inGroup(() => ({ ...named(picker), n: FIRST_NUMBER + picker.number(), closes: picker.oneIn(2) })),
     async (world, open, { name, n, closes }) => {
-      // A reader's `Y.Doc` withholds all that follows such a change (docs/extensions/integrations/known-issues.md).
+      // On 0.12, a reader's `Y.Doc` withholds all that follows such a change.
       if (open.group.people.some(({ me, role }) => me && role === 'reader')) return false;
       const doc = documentIn(world, open, name);
       const said = Object.assign(world.model.say(open, 'item', n), { document: name });
