@@ -1,10 +1,9 @@
 /** Runs the recipes as the guides print them. */
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { expect, test } from '@jest/globals';
-import { configureStore, combineReducers } from '@reduxjs/toolkit';
+import { configureStore, combineReducers, type Reducer } from '@reduxjs/toolkit';
 import { action, autorun, makeAutoObservable, reaction, toJS } from 'mobx';
-import { ActionCreators, ActionTypes, type default as Undoable } from 'redux-undo';
+import { ActionCreators, ActionTypes } from 'redux-undo';
 import { assign, createActor, createMachine, setup } from 'xstate';
 import { temporal } from 'zundo';
 import { createStore } from 'zustand/vanilla';
@@ -13,14 +12,13 @@ import { reduxState, zustandState } from '../../src/integrations/stores/index.ts
 import { befriend, TestNetwork } from '../support/nodes.ts';
 import { changesOf, until } from '../support/until.ts';
 
-const { default: undoable } = createRequire(import.meta.url)('redux-undo') as { default: typeof Undoable };
 const guide = readFileSync(new URL('../../docs/extensions/stores/README.md', import.meta.url), 'utf8');
 const todo = (title: string) => ({ id: crypto.randomUUID(), title });
 type Todos = ReturnType<typeof todo>[];
 
-function recipe(heading: string, given: object, result: string) {
+function recipe(heading: string, given: object, result: string, kind = '') {
   const [, code] = new RegExp(`### ${heading}.*?\`\`\`js\n(?:import .*?;)?(.*?)\`\`\``, 's').exec(guide)!;
-  return new Function(...Object.keys(given), `${code}; return ${result};`)(...Object.values(given));
+  return new Function(...Object.keys(given), `return (${kind} () => { ${code}; return ${result}; })();`)(...Object.values(given));
 }
 
 const APPS = {
@@ -66,8 +64,8 @@ test.each(Object.entries(APPS))('with the recipe for %s, views follow concurrent
 const UNDOABLE = {
   async zundo(node: HearsayNode) {
     const store = createStore(temporal(() => ({ todos: [] as Todos })));
-    const app = await node.run('app', withGossip(store, { state: zustandState(['todos']), hops: 1 }));
-    recipe('zundo', { store, app }, 'undefined');
+    const options = { state: zustandState(['todos']), hops: 1 };
+    const app: StateApp = await recipe('zundo', { store, node, withGossip, options }, 'app', 'async');
     const history = () => store.temporal.getState();
     return {
       app,
@@ -80,8 +78,9 @@ const UNDOABLE = {
   async 'redux-undo'(node: HearsayNode) {
     const todos = (all: Todos = [], { type, title }: { type: string; title?: string }) =>
       type === 'add' ? [...all, todo(title!)] : all;
-    const [reducer, app] = [combineReducers({ board: undoable(todos) }), {} as StateApp];
-    const sharedUndo = recipe('redux-undo', { ActionTypes, app }, 'sharedUndo');
+    const app = {} as StateApp;
+    const { presentOnly, sharedUndo } = recipe('redux-undo', { ActionTypes, app }, '{ presentOnly, sharedUndo }');
+    const reducer = combineReducers({ board: presentOnly(todos) as Reducer<{ present: Todos }> });
     const store = configureStore({ reducer, middleware: (defaults) => defaults().concat(sharedUndo) });
     Object.assign(
       app,

@@ -1,21 +1,23 @@
-/** Recognises undo libraries that restore old copies of the state, which in a shared store deletes friends' work. */
-import type { AgentEvent } from '../../base/agent.ts';
+/** Refuses undo libraries that restore old copies of the state, which in a shared store deletes friends' work. */
+import { HearsayError } from '../../base/errors.ts';
 import { kindOf } from '../../extensions/replicas/layer/values.ts';
 import { valueAt, type Data } from './selection.ts';
 
-export function zundoWarnings(store: object): AgentEvent[] {
+export function expectNoZundo(store: object): void {
   const { temporal } = store as { readonly temporal?: { getState?(): unknown } };
-  return Array.isArray(valueAt(temporal?.getState?.(), ['pastStates'])) ? [unsafeUndo('zundo')] : [];
+  const history = Object(temporal?.getState?.()) as Data;
+  if (Array.isArray(history['pastStates']) && history['isTracking'] !== false)
+    throw unsafeUndo('zundo', 'Call `store.temporal.getState().pause()` first');
 }
 
 /** A history counts if it holds a shared field, is one, or is a member of one. */
-export function reduxUndoWarnings(state: unknown, paths: readonly (readonly string[])[]): AgentEvent[] {
+export function expectNoReduxUndo(state: unknown, paths: readonly (readonly string[])[]): void {
   const near = paths.flatMap((path) => {
     const value = valueAt(state, path);
     const above = path.map((_, depth) => valueAt(state, path.slice(0, depth)));
     return [...above, value, ...(kindOf(value) === 'object' ? Object.values(value as Data) : [])];
   });
-  return near.some(isHistory) ? [unsafeUndo('redux-undo')] : [];
+  if (near.some(isHistory)) throw unsafeUndo('redux-undo', 'Take `undoable` off the shared reducer');
 }
 
 function isHistory(value: unknown): boolean {
@@ -23,7 +25,7 @@ function isHistory(value: unknown): boolean {
   return Array.isArray(history['past']) && Array.isArray(history['future']) && 'present' in history;
 }
 
-function unsafeUndo(library: string): AgentEvent {
-  const reason = `${library} restores old copies of the state, which deletes what friends did since, for everybody. Call \`app.undo()\` instead.`;
-  return { name: 'unsafe-undo', reason };
+function unsafeUndo(library: string, remedy: string): HearsayError {
+  const message = `${library} restores old copies of the state, which deletes what friends did since. ${remedy}, and call \`app.undo()\` instead. The recipe is in docs/extensions/stores/README.md#${library}.`;
+  return new HearsayError('HEARSAY_BAD_CONFIG', { field: 'store', message, value: library });
 }

@@ -4,7 +4,7 @@ import { build, idOf, isBranch, kindOf, MAX_VALUE_DEPTH, membersOf } from '../..
 import { hydrationOf } from '../../extensions/replicas/state/hydration.ts';
 import type { StateAccess } from '../../extensions/replicas/state/shared-store.ts';
 import { Selection, setIgnored, type Data, type Fields } from './selection.ts';
-import { zundoWarnings } from './unsafe-undo.ts';
+import { expectNoZundo } from './unsafe-undo.ts';
 
 interface ZustandStore<State> {
   getState(): State;
@@ -25,6 +25,7 @@ export function zustandState<State>(fields: NoInfer<Fields<State>>): (store: Zus
   const selection = new Selection(fields);
   return (store) => {
     expectMethods('store', store, 'a Zustand store', 'getState', 'setState', 'subscribe');
+    expectNoZundo(store);
     const pristine = store.getInitialState?.();
     let last = store.getState();
     return {
@@ -46,7 +47,6 @@ export function zustandState<State>(fields: NoInfer<Fields<State>>): (store: Zus
       initial: selection.initial(store.getState(), defaultsOf(store)),
       isInitialInferred: selection.hasOnlyNames,
       ready: hydrationOf(store),
-      warnings: zundoWarnings(store),
     };
   };
 }

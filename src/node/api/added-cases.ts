@@ -42,7 +42,6 @@ export type ExtensionEventName =
   | 'trust-not-shared'
   | 'unknown-path'
   | 'unrecovered'
-  | 'unsafe-undo'
   | 'unstable-schema';
 
 /** The values of {@link LossCode} that only extensions use. @beta */
