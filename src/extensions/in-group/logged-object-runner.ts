@@ -122,7 +122,7 @@ export class LoggedObjectRunner implements GroupRun {
       bytes += length + ENTRY_OVERHEAD_BYTES;
       return { ...this.#messageOf(command.mark, data, bowl), length };
     });
-    return hostOf(bowl).commit([save(ADOPTED, messages)]);
+    return hostOf(bowl).commit([save(ADOPTED, messages), ...(this.#target.layer?.adopted?.() ?? [])]);
   }
 
   #appendAdopted(bowl: Bowl): MaybePromise {

@@ -63,6 +63,7 @@ export class LayeredObject {
         isData: form.methods === undefined,
         earlierVersion: form.earlierVersion,
         start: (bowl, calls) => this.#session.start(bowl, calls),
+        adopted: () => saveAll(this.#session.takeAdopted()),
         accepts: (state) => this.#session.replica.accepts(state),
         dropped: (calls) => this.#session.dropped(calls),
         passed: () => this.#cutIfLong(),

@@ -115,6 +115,8 @@ export class Session implements ReplicaPort {
   readonly #unwritten = new Map<string, unknown>();
   #reported = new Set<string>();
   #inherited: Inherited | undefined;
+  /** The ids of the stashed calls that the adopted data may include, until they are saved. */
+  #adoptedIds: string[] = [];
   #poke: Parameters<CallQueue['open']>[0] | undefined;
   #bowl: Pick<Bowl, 'saved' | 'group'> | undefined;
   #host: WrapperHost = NO_HOST;
@@ -231,16 +233,31 @@ export class Session implements ReplicaPort {
     this.#handover.begin(this.unwritten, changes.calls);
   }
 
-  /** An object's earlier data may have the effects of a closed page's calls, which therefore go back to the app. */
+  /** An object's earlier data may have the effects of stashed calls, which must therefore never be made again. */
   adopt(): readonly LogCall[] {
-    const [calls, inherited] = [this.replica.adopt(), this.#inherited];
-    if (calls.length === 0 || inherited === undefined || this.replica.missing !== undefined) return calls;
+    const early = this.replica.earlyCalls ?? [];
+    const calls = this.replica.adopt();
+    if (calls.length === 0 || this.replica.missing !== undefined) return calls;
+    this.#adoptedIds = [...early, ...(this.#inherited?.calls ?? [])].map(idOf);
+    this.#handBackAdopted(this.#adoptedIds);
+    return calls;
+  }
+
+  /** The stash outlasts the commit of the adopted data, so that commit must name the stashed calls. */
+  takeAdopted(): SavedValues {
+    const ids = this.#adoptedIds.splice(0);
+    return ids.length === 0 ? [] : [[SAVED + 'adopted', ids]];
+  }
+
+  #handBackAdopted(ids: readonly string[]): void {
+    const inherited = this.#inherited;
+    const adopted = inherited?.calls.filter((call) => ids.includes(idOf(call))) ?? [];
+    if (inherited === undefined || adopted.length === 0) return;
     const taken = (): void => {
-      this.replica.handBack(byChange(inherited.calls), 'adopted');
+      this.replica.handBack(byChange(adopted), 'adopted');
       inherited.taken();
     };
-    this.inherit({ ...inherited, calls: [], taken });
-    return calls;
+    this.inherit({ ...inherited, calls: inherited.calls.filter((call) => !adopted.includes(call)), taken });
   }
 
   /** Another tab saves these own calls. */
@@ -264,6 +281,7 @@ export class Session implements ReplicaPort {
     this.#bowl = { saved, ...(group && { group }) };
     this.#host = hostOf(bowl);
     this.#reported = new Set(this.read('reported') as string[] | undefined);
+    this.#handBackAdopted((this.read('adopted') ?? []) as string[]);
     const backup = (saved.get(HELD_EDITS_KEY) ?? []) as readonly LogCall[];
     // An agent that restarts after a failed write finds the session's own backup, and no `attach` follows.
     if (backup.length === 0 || (this.isAttached && this.#inherited === undefined)) return;

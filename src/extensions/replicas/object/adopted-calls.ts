@@ -7,6 +7,7 @@ import { encodeRumor } from '../../../marks/rumor-format.ts';
 import { readConfig } from '../../../wrapper/gossip-config-accessors.ts';
 import type { Call, CallMessage } from './call-codec.ts';
 import type { CallLog } from './call-log.ts';
+import type { Layer } from './layer.ts';
 import type { MaybePromise } from './maybe-promise.ts';
 
 /** The ids of the calls that are logged, and not yet published. */
@@ -18,12 +19,13 @@ export function logAdopted(
   calls: readonly Call[],
   append: (call: Call) => readonly Effect[],
   bowl: Bowl,
+  layer: Layer | undefined,
 ): MaybePromise {
   if (calls.length === 0) return undefined;
   const shared = calls.filter(({ isLocal }) => isLocal !== true);
   if (readConfig(bowl).pass !== false) expectRoomToHold(shared, bowl);
   const ids = shared.map(({ id }) => id);
-  return hostOf(bowl).commit([...calls.flatMap(append), save(ADOPTED, ids)]);
+  return hostOf(bowl).commit([...calls.flatMap(append), save(ADOPTED, ids), ...(layer?.adopted?.() ?? [])]);
 }
 
 /** A call that cannot be held for a proxy would go straight to friends, and so reveal its author. */

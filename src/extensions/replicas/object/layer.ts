@@ -32,6 +32,8 @@ export interface Layer {
    * @param calls reads the whole log in order. `undefined` is a step without a call, after which the reader may pause.
    */
   start(bowl: Bowl, calls: () => Iterable<StoredCall | undefined>): void;
+  /** The values to save in the same commit as the calls of `adopt`. */
+  adopted?(): readonly Effect[];
   /** Whether a saved checkpoint still holds. If not, the replay begins at an earlier one. */
   accepts(state: unknown): boolean;
   /** Runs after each call of a long replay that has a checkpoint ahead. The layer need not be able to undo the call. */

@@ -142,7 +142,9 @@ class ObjectRun {
   start(isFirst: boolean, bowl: Bowl): MaybePromise<readonly Effect[]> {
     const adopted = (): readonly Call[] => adoptedCalls(this.#target).map((command) => this.#callOf(command, bowl));
     const append = (call: Call): readonly Effect[] => this.#appendOwn(call, bowl);
-    const started = this.replica.start(bowl, () => logAdopted(isFirst ? adopted() : [], append, bowl));
+    const started = this.replica.start(bowl, () =>
+      logAdopted(isFirst ? adopted() : [], append, bowl, this.#target.layer),
+    );
     return andThen(started, (effects) => [
       ...effects,
       ...this.progress.start(),

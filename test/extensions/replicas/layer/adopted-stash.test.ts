@@ -1,8 +1,9 @@
 /** A page has called a class that persists itself, and closed before the app's very first start. */
 import { expect, test } from '@jest/globals';
 import { withGossip, type AgentEvent } from '../../../../src/index.ts';
+import type { LogCall } from '../../../../src/base/unsaved.ts';
 import type { LayeredWrappedObject } from '../../../../src/extensions/replicas/layer/layered-object.ts';
-import { TestNetwork } from '../../../support/nodes.ts';
+import { newRemains, TestNetwork } from '../../../support/nodes.ts';
 
 function basketOf(saved: readonly string[]) {
   const basket = { items: [...saved], add: (item: string): void => void basket.items.push(item) };
@@ -36,3 +37,27 @@ test.each([
   expect([calls.length, next.basket.items, takes]).toEqual([1, ['milk'], 1]);
   expect(events).toMatchObject(handedBack);
 });
+
+test.each(['among friends', 'in a group'])(
+  '%s, a stash that outlasts the adoption adds only later calls',
+  async (where) => {
+    const network = new TestNetwork();
+    const closed = basketOf([]);
+    await (await network.node('closed')).run('basket', closed.agent);
+    for (const item of ['milk', 'tea']) closed.basket.add(item);
+    const [milk, tea] = closed.layer.session?.unwritten ?? [];
+    const remains = newRemains('ann');
+    /** The page is killed before it can clear the stash. */
+    async function visit(...stashed: (LogCall | undefined)[]) {
+      const node = await network.node('ann', {}, remains);
+      const { basket, agent, layer } = basketOf(['milk']);
+      layer.inherited = { calls: stashed.filter((call) => call !== undefined), edits: [], taken: () => undefined };
+      const app = await node.run('basket', agent, where === 'in a group' ? { in: await node.group('home') } : {});
+      await app.saved();
+      await node.close();
+      return basket.items;
+    }
+    expect(await visit(milk)).toEqual(['milk']);
+    expect((await visit(milk, tea)).toSorted()).toEqual(['milk', 'tea']);
+  },
+);
