@@ -1,7 +1,8 @@
 /**
  * `migrations` for the keys of `localStorage`, which a page reads before the log is open. Tabs of two versions of
  * the app write them, so each key has a note of its version. The note has a checksum of the text, since an app without
- * `migrations` writes no notes.
+ * `migrations` writes no notes. A note precedes its text, and also describes the text before it, since a page may be
+ * killed between the two writes.
  */
 import { provisionalId, type Converted } from '../../../extensions/replicas/state/provisional-ids.ts';
 import { store, storedKeys, storedText, type TrustedNews } from '../../stores/storage-patch.ts';
@@ -12,12 +13,18 @@ import { PageMemory } from './page-memory.ts';
 /** For programs without the types of the DOM. */
 declare function addEventListener(type: string, listener: (event: TrustedNews) => void, options: true | object): void;
 
+type Note = readonly [version: number, checksum: number, ...earlier: [] | [version: number, checksum: number]];
+
 export class KeyVersions implements KeyHooks {
   /** Set while the keys may have provisional ids. */
   readonly converted: PageMemory<Converted>;
   readonly #steps: NonNullable<ShareOptions['migrations']>;
   /** The newest version that has converted the keys. It may have renamed them to ones that this page does not know. */
   readonly #newest: PageMemory<number>;
+  /** The version of a page that may have written texts without notes: it is still open, or it was killed. */
+  readonly #unfinished: PageMemory<number>;
+  /** Set once the log has the data, so that the keys are only a copy. */
+  readonly #isLogged: PageMemory<true>;
   readonly #isTouched: () => boolean;
   /** Whether the page cannot read its data until the log has loaded. */
   #isBlind = false;
@@ -25,16 +32,21 @@ export class KeyVersions implements KeyHooks {
   constructor({ name, migrations = [] }: ShareOptions, isTouched: () => boolean) {
     this.converted = new PageMemory('localStorage', `converted-${migrations.length}`, name);
     this.#newest = new PageMemory('localStorage', 'newest', name);
+    this.#unfinished = new PageMemory('localStorage', 'writing', name);
+    this.#isLogged = new PageMemory('localStorage', 'logged', name);
     this.#steps = migrations;
     this.#isTouched = isTouched;
   }
 
   prepare(owns: (key: string) => boolean): KeyTexts | undefined {
     const current = this.#steps.length;
+    const unfinished = current === 0 ? undefined : this.#unfinished.value;
+    // An earlier version's tab may have written such a text, too. So a mere copy is dropped, as after a rollback.
+    const unnoted = unfinished === undefined ? 0 : this.#isLogged.value ? Infinity : unfinished;
     const keys = new Map(
       storedKeys()
         .filter(owns)
-        .map((key) => [key, versionOf(key)]),
+        .map((key) => [key, noteFor(key)?.[0] ?? unnoted]),
     );
     this.#isBlind = (this.#newest.value ?? 0) > current;
     if (!this.#isBlind) this.#newest.write(current || undefined);
@@ -70,6 +82,7 @@ export class KeyVersions implements KeyHooks {
   loaded(): void {
     this.#isBlind = false;
     if (this.#newest.value !== undefined) this.#newest.write(this.#steps.length || undefined);
+    if (this.#steps.length > 0) this.#isLogged.write(true);
     this.converted.write(undefined);
   }
 
@@ -79,13 +92,17 @@ export class KeyVersions implements KeyHooks {
    */
   #noteOwnWritesAtEnd(owns: (key: string) => boolean): void {
     const foreign = new Map<string, string | null>();
+    const begin = (): void => void this.#unfinished.write(this.#steps.length);
     const hear = ({ isTrusted, key, newValue }: TrustedNews): void => {
+      if (key === this.#unfinished.key && newValue === null) begin();
       if (isTrusted && key !== null && owns(key)) foreign.set(key, newValue);
     };
     const note = (): void => {
-      for (const key of storedKeys().filter(owns))
-        if (versionOf(key) === 0 && foreign.get(key) !== storedText(key)) this.#note(key, storedText(key));
+      const own = storedKeys().filter((key) => owns(key) && !noteFor(key) && foreign.get(key) !== storedText(key));
+      if (own.every((key) => this.#note(key, storedText(key)))) this.#unfinished.write(undefined);
     };
+    begin();
+    addEventListener('pageshow', begin, true);
     // This listener precedes the one that stops such events. A page that returns from the cache has missed some.
     addEventListener('storage', hear, true);
     addEventListener('pagehide', note, { once: true });
@@ -123,12 +140,14 @@ export class KeyVersions implements KeyHooks {
       for (const [key, text] of texts) {
         const oldText = storedText(key);
         const oldNote = noteOf(key).value;
-        store(key, text);
-        // A blocked storage has taken nothing.
-        if (storedText(key) === undefined && oldText === undefined) continue;
-        undos.push(() => store(key, oldText));
-        if (!this.#note(key, text)) throw new DOMException('`localStorage` is full.', 'QuotaExceededError');
+        const isNoted = text === undefined || this.#note(key, text);
         undos.push(() => noteOf(key).write(oldNote));
+        store(key, text);
+        undos.push(() => store(key, oldText));
+        if (text === undefined) noteOf(key).write(undefined);
+        // A blocked storage has taken nothing.
+        else if (!isNoted && storedText(key) !== undefined)
+          throw new DOMException('`localStorage` is full.', 'QuotaExceededError');
       }
     } catch (error) {
       for (const undo of undos.reverse()) undo();
@@ -136,18 +155,21 @@ export class KeyVersions implements KeyHooks {
     }
   }
 
-  #note(key: string, text: string | undefined): boolean {
-    return noteOf(key).write(text === undefined ? undefined : [this.#steps.length, checksumOf(text)]);
+  #note(key: string, text = ''): boolean {
+    return noteOf(key).write([this.#steps.length, checksumOf(text), ...(noteFor(key) ?? [])]);
   }
 }
 
-function noteOf(key: string): PageMemory<readonly [version: number, checksum: number]> {
+function noteOf(key: string): PageMemory<Note> {
   return new PageMemory('localStorage', 'version', key);
 }
 
-function versionOf(key: string): number {
-  const note = noteOf(key).value;
-  return note !== undefined && note[1] === checksumOf(storedText(key) ?? '') ? note[0] : 0;
+/** The part of a key's note that describes its present text. */
+function noteFor(key: string): [version: number, checksum: number] | undefined {
+  const [version, checksum, earlierVersion, earlierChecksum] = noteOf(key).value ?? [];
+  const sum = checksumOf(storedText(key) ?? '');
+  const found = sum === checksum ? version : sum === earlierChecksum ? earlierVersion : undefined;
+  return found === undefined ? undefined : [found, sum];
 }
 
 /** 32-bit FNV-1a, over UTF-16 code units. */
