@@ -16,10 +16,13 @@ let heard: Loose[];
 let listeners: ((event: object) => void)[];
 let isFull: boolean;
 let quota: number;
+/** After this many writes, the page counts as killed: nothing more reaches the storage. */
+let writesLeft: number;
 
 beforeEach(() => {
   [heard, listeners, isFull] = [[], [], false];
   quota = Infinity;
+  writesLeft = Infinity;
   class Storage {
     getItem(this: Loose, key: string): string | null {
       return Object.hasOwn(this, key) ? this[key] : null;
@@ -32,10 +35,11 @@ beforeEach(() => {
           .join('').length > quota
       )
         throw new Error('full');
-      this[key] = text;
+      writesLeft -= 1;
+      if (writesLeft >= 0) this[key] = text;
     }
     removeItem(key: string): void {
-      Reflect.deleteProperty(this, key);
+      if (writesLeft >= 0) Reflect.deleteProperty(this, key);
     }
     key(at: number): string | null {
       return Object.keys(this)[at] ?? null;
@@ -111,10 +115,8 @@ describe.each([
     expect(sync()).toEqual(items('a', 'bob', 'c'));
   });
 
-  test.each([
-    ['removeItem', () => page.localStorage.removeItem('app')],
-    ['clear', () => page.localStorage.clear()],
-  ])('removes by %s only what it has seen', (_name, remove) => {
+  test('removes by removeItem only what it has seen', () => {
+    const remove = (): void => page.localStorage.removeItem('app');
     const { read, write, sync, friend } = start(items('a'));
     friend(({ app }) => app.push(item('bob')));
     remove();
@@ -234,6 +236,18 @@ test('only the named keys are read, written and kept from the page', () => {
   expect(Object.keys(page.localStorage)).toEqual(['hearsay-unsaved']);
 });
 
+test('`clear` is a reset, which shares only the edits before it', () => {
+  const { ann, write, sync, friend } = start(['a']);
+  friend(({ app }) => app.push('bob'));
+  write(['first', 'a']);
+  page.localStorage.clear();
+  expect(Object.keys(page.localStorage)).toEqual([]);
+  write([]);
+  expect([sync(), named(ann.events, 'reset').length]).toEqual([['first', 'a', 'bob'], 1]);
+  friend(({ app }) => app.push('later'));
+  expect({ ...page.localStorage }).toEqual({ app: '[]' });
+});
+
 test('a write to a full storage throws, and changes nothing', () => {
   const { read, write, sync } = start(['a']);
   isFull = true;
@@ -272,10 +286,13 @@ test('on a server it has no data', () => {
 describe('keys with `migrations`', () => {
   const up = (data: Loose) => Object.fromEntries(Object.entries(data).map(([key, euros]) => [key, `${euros}00`]));
 
+  let versions: KeyVersions;
+
   function load(): StorageState {
     opened.pop()?.close();
     const options: Loose = { name: 'costs', migrations: [{ up }] };
-    const state = hookedStorageState(['tea', 'pie'], new KeyVersions(options, () => true));
+    versions = new KeyVersions(options, () => true);
+    const state = hookedStorageState(['tea', 'pie'], versions);
     opened.push(state);
     return state;
   }
@@ -288,6 +305,35 @@ describe('keys with `migrations`', () => {
         expect([load().get(), page.localStorage.getItem('tea')]).toEqual([{ tea: '1200', pie: '300' }, '1200']);
       opened.pop()?.close();
     }
+  });
+
+  test('are converted exactly once, after whichever write the page is killed', () => {
+    for (let writes = 0; writes < 9; writes += 1) {
+      page.localStorage.clear();
+      Object.assign(page.localStorage, { tea: '12', pie: '3' });
+      writesLeft = writes;
+      load();
+      page.localStorage.setItem('tea', '500');
+      writesLeft = Infinity;
+      expect(load().get()).toEqual({ tea: expect.stringMatching(/^(1200|500)$/), pie: '300' });
+      opened.pop()?.close();
+    }
+  });
+
+  test.each([
+    ['stays as it is before the first start', false, { tea: '500' }],
+    ['gives way to the log after it', true, {}],
+  ])('an assignment of a page that was then killed %s', (_, hasStarted, data) => {
+    load();
+    if (hasStarted) versions.loaded();
+    page.localStorage.tea = '500';
+    expect(load().get()).toEqual(data);
+  });
+
+  test('are not converted again if 0.12 has noted their version', () => {
+    // The checksum is the FNV-1a of `1200`.
+    Object.assign(page.localStorage, { tea: '1200', 'hearsay-version/tea': '[1,-3775302]', pie: '3' });
+    expect(load().get()).toEqual({ tea: '1200', pie: '300' });
   });
 
   test('refuse a write whose version finds no room', () => {

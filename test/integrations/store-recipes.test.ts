@@ -18,7 +18,9 @@ type Todos = ReturnType<typeof todo>[];
 
 function recipe(heading: string, given: object, result: string, kind = '') {
   const [, code] = new RegExp(`### ${heading}.*?\`\`\`js\n(?:import .*?;)?(.*?)\`\`\``, 's').exec(guide)!;
-  return new Function(...Object.keys(given), `return (${kind} () => { ${code}; return ${result}; })();`)(...Object.values(given));
+  return new Function(...Object.keys(given), `return (${kind} () => { ${code}; return ${result}; })();`)(
+    ...Object.values(given),
+  );
 }
 
 const APPS = {

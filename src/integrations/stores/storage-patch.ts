@@ -38,8 +38,8 @@ export interface KeyOwner {
   owns(key: string): boolean;
   read(key: string): string | undefined;
   write(key: string, text: string | undefined): void;
-  /** Without it, `localStorage.clear()` removes the key as `removeItem` does. */
-  clear?(key: string): void;
+  /** `localStorage.clear()` removes the key, which is no edit. */
+  clear(key: string): void;
   /** The keys that the page has seen. */
   keys(): readonly string[];
 }
@@ -95,8 +95,8 @@ const patched: Methods = {
     if (!isRouted(this)) return native!.clear.call(this);
     for (const key of shownKeys()) {
       const owner = ownerOf(this, key);
-      if (owner?.clear) owner.clear(key);
-      else patched.removeItem.call(this, key);
+      if (owner) owner.clear(key);
+      else native!.removeItem.call(this, key);
     }
   },
   key(index) {

@@ -31,14 +31,14 @@ interface Wipe {
 export class KeyGuard implements KeyFront {
   /** A hot reload replaces it. */
   page: GuardedPage;
-  readonly #view: KeyOwner;
+  readonly #view: Omit<KeyOwner, 'clear'>;
   /** The page's texts that lack items of the view. */
   readonly #texts = new Map<string, string | undefined>();
   readonly #wipes = new Map<string, Wipe>();
   /** The page's texts before a `clear()` of this turn. */
   readonly #cleared = new Map<string, string | undefined>();
 
-  constructor(view: KeyOwner, page: GuardedPage) {
+  constructor(view: Omit<KeyOwner, 'clear'>, page: GuardedPage) {
     this.#view = view;
     this.page = page;
   }

@@ -7,7 +7,8 @@ import type { StoreDefaults } from './store-defaults.ts';
 /** An app may save its copy of the data once more as the page unloads. */
 export function ignoreWrites(options: ShareOptions): void {
   if (options.keys === undefined) return;
-  own({ owns: (key) => isShared(options, key), read: () => undefined, write: () => undefined, keys: () => [] });
+  const nothing = (): undefined => undefined;
+  own({ owns: (key) => isShared(options, key), read: nothing, write: nothing, clear: nothing, keys: () => [] });
 }
 
 /** Under a running app, this would remove everybody's data. */
