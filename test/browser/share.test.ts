@@ -22,7 +22,12 @@ interface Todo {
 }
 declare const page: SharedPage;
 declare const start: (options?: object) => SharedPage;
-declare const list: { get(): readonly Todo[]; add(id: string, photo?: object): void; load(id: string): void };
+declare const list: {
+  get(): readonly Todo[];
+  add(id: string, photo?: object): void;
+  load(id: string): void;
+  reset(): void;
+};
 declare const recipes: Record<string, typeof list>;
 declare const pages: Record<string, SharedPage>;
 declare const warnings: readonly string[];
@@ -53,6 +58,7 @@ const STORE = (relay: string): string => `
   window.start = (more) => (window.page = share({ ...options, ...more }));
   window.list = { get: () => store.getState().todos, add: (id, photo) => store.setState({ todos: [...list.get(), { id, photo }] }) };
   list.load = (id) => store.setState({ todos: [list.get()[0], { id }] });
+  list.reset = () => store.setState(store.getInitialState(), true);
   window.warnings = [];
   console.warn = (text) => warnings.push(text);
   start();`;
@@ -293,6 +299,22 @@ const has = (tab: Tab, id: string): Promise<void> =>
     await find(tab, 'h1', 'Test', 'click');
     await load();
     expect(await ids(tab)).toEqual(['sample', 'starter']);
+    await tab.close();
+  });
+
+  test('after a reset of the store, the bar says that nothing is saved, and a reload brings the data back', async () => {
+    const tab = await site.browser.open(site.url, 'Reset');
+    await add(tab, 'mine');
+    await find(tab, 'h1', 'Test', 'click');
+    await tab.run(() => list.reset());
+    await settled(tab, 'Your changes are not being saved');
+    await find(tab, 'button', 'Reload');
+    expect([await ids(tab), await tab.run(() => warnings)]).toEqual([
+      ['starter'],
+      [expect.stringContaining('was reset')],
+    ]);
+    await tab.reload();
+    await has(tab, 'mine');
     await tab.close();
   });
 

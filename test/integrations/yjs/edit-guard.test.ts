@@ -98,7 +98,7 @@ const steps = fc.array(fc.tuple(fc.constantFrom('own', 'refused', 'mixed', 'frie
   size: 'medium',
 });
 
-test('refused edits leave no content, views follow, and a friend ends with the same document', () => {
+test('refused edits leave no content, views follow, and a friend ends with the same document', async () => {
   const property = fc.property(fc.boolean(), steps, (gc, drawn) => {
     const { doc, friend, sent, refused, settle, sync } = pair(gc);
     const view = viewOf(doc);
@@ -121,7 +121,7 @@ test('refused edits leave no content, views follow, and a friend ends with the s
     expect(view()).toEqual([contentOf(doc).text, doc.getArray('list').toArray(), new Map(doc.getMap('map'))]);
     expect(Buffer.concat([...sent, Y.encodeStateAsUpdate(doc)]).includes('fused')).toBe(false);
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });
 
 test('a refused write loses to no concurrent one, and a friend can still delete a restored item', async () => {
