@@ -5,7 +5,10 @@
 import { expect } from './errors.ts';
 
 /** Apart from the others, so that the script that blocks a page holds only these. */
-export const REMOVED_FROM_SHARE = { confirmJoin: 'a personal link always asks' } as const;
+export const REMOVED_FROM_SHARE = {
+  confirmJoin: 'a personal link always asks',
+  ids: 'ids from a counter are always kept apart',
+} as const;
 
 /** By the call that took them. Each text continues "to be left out, since". */
 export const REMOVED_OPTIONS = {
@@ -16,6 +19,7 @@ export const REMOVED_OPTIONS = {
   },
   withGossip: {
     keep: '`durable` replaces it',
+    ids: REMOVED_FROM_SHARE.ids,
     passWithOneHop: '`pass` hides nothing with one hop. Give `hops: 2` or more, or leave `pass` out',
   },
   group: { keep: '`retention` replaces it', 'files.keep': '`files.quota` replaces it' },

@@ -14,7 +14,6 @@ const FORMS: Readonly<Record<FormName, readonly string[]>> = {
     'counters',
     'unique',
     'atomic',
-    'ids',
     'local',
     'existing',
     'narrowed',

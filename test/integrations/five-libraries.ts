@@ -43,12 +43,12 @@ export const LIBRARIES: Record<string, () => Board> = {
     const slice = createSlice({ name: 'board', initialState: empty(), reducers });
     const slices = combineReducers({ board: slice.reducer });
     const reducer = (state: Loose, given: Loose) => slices(given.type === 'logout' ? undefined : state, given);
-    const store = configureStore({ reducer, middleware: () => [] as never });
+    const store = configureStore({ reducer, middleware: (usual) => usual({ serializableCheck: false }) });
     return {
       store,
       state: reduxState(reducer, ['board']),
       read: () => copied(store.getState().board),
-      edit: (change) => store.dispatch(slice.actions.edit(change)),
+      edit: (change) => store.dispatch({ type: 'board/edit', payload: change }),
       reset: () => store.dispatch({ type: 'logout' }),
     };
   },

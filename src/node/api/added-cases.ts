@@ -26,7 +26,6 @@ export type ExtensionEventName =
   | 'duplicate-id'
   | 'forgotten'
   | 'incomplete'
-  | 'initial-items'
   | 'json-in-string'
   | 'many-held'
   | 'migration-failed'

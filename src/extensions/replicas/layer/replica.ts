@@ -86,6 +86,8 @@ export interface ReplicaPort {
   cache(key: string, value: unknown): void;
   read(key: string): unknown;
   write(key: string, value: unknown): void;
+  /** For a value that tells which calls are ours. Under `pass`, the disk must not have it. */
+  writeTelling(key: string, value: unknown): void;
 }
 
 export interface Replica<Snapshot = unknown> {

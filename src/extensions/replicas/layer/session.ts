@@ -509,8 +509,7 @@ export class Session implements ReplicaPort {
       const known = hash(`${event.name} ${key}`);
       if (this.#reported.has(known)) return;
       keepNewest(this.#reported.add(known), MAX_REPORTED);
-      // Under `pass`, the disk must not tell which calls are ours.
-      if (!this.#reach.allowsPass) this.write('reported', this.#reported);
+      this.writeTelling('reported', this.#reported);
     }
     if (this.#events.length < MAX_REPORTED) this.#events.push(event);
     if (!this.#isUpdating) this.schedule();
@@ -541,6 +540,10 @@ export class Session implements ReplicaPort {
   write(key: string, value: unknown): void {
     this.#unwritten.set(SAVED + key, value);
     if (!this.#isUpdating) this.schedule();
+  }
+
+  writeTelling(key: string, value: unknown): void {
+    if (!this.#reach.allowsPass) this.write(key, value);
   }
 
   cache(key: string, value: unknown): void {

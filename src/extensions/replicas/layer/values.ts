@@ -12,7 +12,7 @@ export type Member = readonly [key: Key, value: unknown];
 
 /** A value or a change that breaks the format or a schema. */
 export class Invalid extends Error {
-  readonly reason: 'invalid' | 'unknown-format' | 'too-large';
+  readonly reason: 'invalid' | 'unknown-format' | 'too-large' | 'ambiguous';
   path: readonly Key[] = [];
 
   constructor(message: string, reason: Invalid['reason'] = 'invalid') {

@@ -13,6 +13,8 @@ type Data = Record<string, unknown>;
 /** The names of the shared fields, each with those inside it. */
 export type Outline = readonly (readonly [name: string, inner: Outline])[];
 const OUTLINE_DEPTH = 4;
+const IF_SAMPLES =
+  ' If they are the samples of every installation, give the adapter their values in place of names, as in `{ cards: SAMPLES }`.';
 
 export interface Unshared {
   readonly initial: unknown;
@@ -48,7 +50,7 @@ export function newFields(
  * The changes that share such data: their defaults, and the difference. None if there is nothing to share.
  * @throws HearsayError `HEARSAY_BAD_CONFIG` if the app has not said what becomes of them
  */
-export function adoptionOf({ initial, held }: Unshared, { existing, atomic }: SharedStore): string[] {
+export function adoptionOf({ initial, held }: Unshared, { existing, atomic, hasInferredItems }: SharedStore): string[] {
   if (existing === 'discard') return [];
   const tree = new Tree();
   const defaults = defaultsFor(tree, initial).text;
@@ -57,8 +59,7 @@ export function adoptionOf({ initial, held }: Unshared, { existing, atomic }: Sh
   if (existing === undefined && changesData(tree, steps))
     throw new HearsayError('HEARSAY_BAD_CONFIG', {
       field: 'existing',
-      message:
-        "The store already has data. Set `existing` to 'share' to send them to your friends, or to 'discard' to delete them.",
+      message: `The store already has data. Set \`existing\` to 'share' to send them to your friends, or to 'discard' to delete them.${hasInferredItems ? IF_SAMPLES : ''}`,
     });
   return existing === undefined || steps.length === 0 ? [] : [defaults, changeText(Rank.adopted, steps)];
 }

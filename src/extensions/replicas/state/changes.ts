@@ -45,6 +45,10 @@ export function linesOf(text: string): string[] {
   return lines;
 }
 
+export function isDefaultsLine(line: string): boolean {
+  return /^\[(1|\[1,\d+\]),0,/.test(line);
+}
+
 /** Lets each removal of a branch or a string name what its author saw, on the tree that `seen` returns. */
 export function withDigests(steps: readonly Step[], seen: () => Tree): readonly Step[] {
   if (!steps.some(([verb]) => verb === 'remove')) return steps;

@@ -1,7 +1,6 @@
 /** Finds the steps from a tree to a store's value. Only the author guesses, so any release may guess better. */
 import {
   encode,
-  hash,
   idOf,
   Invalid,
   isKey,
@@ -9,13 +8,15 @@ import {
   membersOf,
   need,
   sizeOf,
-  textOf,
   type Key,
+  type Member,
 } from '../layer/values.ts';
 import type { Author } from './author.ts';
 import { isSame } from './comparison.ts';
-import { holdsCounted, isCounted, isNext } from './counted-ids.ts';
+import { holdsCounted } from './counted-ids.ts';
+import type { IdAliases } from './id-aliases.ts';
 import { identityOf } from './identity-of.ts';
+import { newItemName } from './item-keys.ts';
 import {
   addTo,
   hasNewId,
@@ -40,7 +41,6 @@ import {
   isAlive,
   isGone,
   lineOf,
-  nameOf,
   numbering,
   pathOf,
   Rank,
@@ -58,7 +58,7 @@ export interface DiffOptions {
   readonly atomic?: readonly (readonly string[])[];
   readonly text?: readonly (readonly string[])[];
   readonly author?: Author;
-  readonly keepsIdsApart?: boolean;
+  readonly ids?: IdAliases;
   /** Absent if the steps are for no change, and only make the tree follow the store. */
   readonly maxWork?: number | undefined;
   /** The value is an older copy. An item that it lacks is a friend's, and must not pass for one that it has. */
@@ -75,7 +75,7 @@ interface Plan extends Middle {
 export function diff(tree: Tree, value: unknown, options: DiffOptions): Step[] {
   need(kindOf(value) === tree.root!.kind, 'The state must keep the type of `initial`.');
   tree.begin(Rank.edit, options.maxWork ?? Infinity);
-  return new Diff(tree, options).run(value);
+  return new Diff(tree, value, options).run();
 }
 
 /** Whether steps change more than the order of an object's keys. */
@@ -117,6 +117,7 @@ export function counterStartsOf(tree: Tree, steps: readonly Step[], unshared: re
 
 class Diff {
   readonly #tree: Tree;
+  readonly #data: unknown;
   readonly #options: DiffOptions;
   readonly #isAdopting: boolean;
   readonly #steps: Step[] = [];
@@ -131,15 +132,16 @@ class Diff {
   /** By the first pass, so that a change past the limit is refused before its nodes fill the memory. */
   #workLeft: number;
 
-  constructor(tree: Tree, options: DiffOptions) {
+  constructor(tree: Tree, data: unknown, options: DiffOptions) {
     this.#tree = tree;
+    this.#data = data;
     this.#options = options;
     this.#workLeft = options.maxWork ?? Infinity;
     this.#isAdopting = options.newKey === undefined;
   }
 
-  run(value: unknown): Step[] {
-    this.#rewrite(this.#tree.root!, value);
+  run(): Step[] {
+    this.#rewrite(this.#tree.root!, this.#data);
     // From the end, where a removal shifts nothing.
     for (const old of [...this.#freed].reverse()) if (!this.#moved.has(old)) this.#emit('remove', old.address);
     return this.#steps;
@@ -175,7 +177,7 @@ class Diff {
 
   #plan(node: TreeNode, value: unknown): Plan {
     const middle = middleOf(node, value);
-    const mayRenumber = this.#options.keepsIdsApart === true && Array.isArray(value);
+    const mayRenumber = !this.#isAdopting && Array.isArray(value);
     let plan = { ...middle, pairs: mayRenumber ? pairsByContent(middle, value) : pairsOf(node.kind, middle) };
     if (Array.isArray(value) && this.#isGrid(node.kids!, value, plan)) plan = { ...middle, pairs: [...middle.olds] };
     if (node.kind === 'list' && !this.#isAdopting) pairEdited(middle, plan.pairs, this.#options.isOlder);
@@ -194,7 +196,7 @@ class Diff {
   #continues(old: TreeNode, value: unknown): boolean {
     if (!continues(old, value, true) || isAt(this.#options.atomic, old.parent!, old.key)) return false;
     if (this.#isAdopting || identityOfNode(old) === identityOf(value) || hasNewId(old, value)) return true;
-    return this.#options.keepsIdsApart === true && isRenumbered(old, value);
+    return isRenumbered(old, value);
   }
 
   /** A game board or a tuple: its length stays, and its cells are known by position. */
@@ -248,6 +250,8 @@ class Diff {
     const [staying, isList] = [stayersOf(olds, pairs), node.kind === 'list'];
     const appendsFrom = tail > 0 ? Infinity : pairs.findLastIndex((old) => staying.has(old)) + 1;
     const keyFor = numbering((key) => isAlive(this.#tree.child(node, key)));
+    const wasEmpty = node.kids!.length === 0;
+    const isAlone = pairs.indexOf(undefined) === pairs.lastIndexOf(undefined);
     let previous = node.kids![head - 1]?.address ?? 'start';
     for (const [at, [key, member]] of members.entries()) {
       const old = pairs[at] ?? (isList ? this.#leaverFor(member) : undefined);
@@ -257,7 +261,7 @@ class Diff {
           encodeAt(node, key, member),
           isList && after === 'end' ? this.#options.author : undefined,
         ];
-        const name = isList ? keyFor(this.#newName(node, member, members.length === 1)) : key;
+        const name = isList ? keyFor(this.#newName(node, member, isAlone, wasEmpty)) : key;
         previous = this.#insert(node, name, member, code, author?.endAfter(previous) ?? after);
         author?.appended(previous);
         continue;
@@ -269,21 +273,12 @@ class Diff {
     }
   }
 
-  #newName(list: TreeNode, item: unknown, isAlone: boolean): string {
-    const { keepsIdsApart = false, newKey } = this.#options;
-    const id = idOf(item);
+  #newName(list: TreeNode, item: unknown, isAlone: boolean, wasEmpty: boolean): string {
+    const { ids, unique, newKey = () => '' } = this.#options;
     const isBrought = this.#isAdopting || this.#shells.has(list);
-    // Two people's blank items are equal until they type. Many items at once are starter data, which should merge.
-    if (keepsIdsApart && isAlone && newKey !== undefined && isCounted(id)) {
-      const others = list.kids ?? [];
-      if (isNext(id, others.map(identityOfNode))) return `~${newKey()}`;
-      if (others.some((other) => isSame(other, item))) return `+${newKey()}`;
-    }
-    // Two people may take one "next id".
-    if (typeof id === 'number' || (isCounted(id) && (keepsIdsApart || isBrought)))
-      return `${nameOf(item)}=${hash(textOf(isBrought ? headingOf(item) : item))}`;
-    const isNamed = isBrought || id !== undefined || this.#namesNewField(item);
-    return isNamed || isAt(this.#options.unique, list.parent!, list.key) ? nameOf(item) : `~${this.#options.newKey!()}`;
+    const isUnique = this.#namesNewField(item) || isAt(unique, list.parent!, list.key);
+    const origin = isAlone && !isUnique ? ids?.originOf(this.#tree, list, item, this.#data) : undefined;
+    return newItemName(list, item, { isBrought, isAlone, wasEmpty, isUnique, origin, newKey });
   }
 
   #insert(parent: TreeNode, key: Key, value: unknown, code: unknown, after: string): string {
@@ -317,7 +312,8 @@ class Diff {
     if (typeof old.value === 'string' && typeof value === 'string' && isAt(text, parent, old.key))
       return author!.type(old, value).forEach((step) => this.#emit(...step));
     const [slot, code] = [parent.kind === 'list' ? old.address : old.key, encodeAt(parent, old.key, value)];
-    if (this.#isAdopting && parent.kind !== 'list' && !isAt(this.#options.atomic, parent, old.key))
+    const isFirst = this.#isAdopting || (this.#options.maxWork !== undefined && isFirstCollection(old, value));
+    if (isFirst && parent.kind !== 'list' && !isAt(this.#options.atomic, parent, old.key))
       this.#insert(parent, slot, value, code, 'end');
     else if (!Number.isFinite(old.value) || !this.#isCounter(parent, old.key, value))
       this.#emit('set', parent.address, slot, code);
@@ -330,10 +326,10 @@ class Diff {
   }
 }
 
-/** An item with a text, without its lists. Two people's columns of one id and title merge, whatever their cards. */
-function headingOf(item: unknown): unknown {
-  const fields = membersOf(item).filter(([, field]) => !Array.isArray(field));
-  return fields.some(([key, field]) => key !== 'id' && typeof field === 'string') ? Object.fromEntries(fields) : item;
+/** Whether a collection of records replaces a default such as `null`, as a friend's may have done. */
+function isFirstCollection({ kids, rank }: TreeNode, value: unknown): boolean {
+  const isRecord = ([, member]: Member): boolean => kindOf(member) === 'object';
+  return kids === undefined && rank === Rank.default && idOf(value) === undefined && membersOf(value).some(isRecord);
 }
 
 function isAt(patterns: DiffOptions['counters'], parent: TreeNode, key: Key): boolean {

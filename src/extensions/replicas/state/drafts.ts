@@ -5,8 +5,10 @@
 import type { ChangeLog } from '../layer/change-log.ts';
 import type { MayHold, ReplicaPort } from '../layer/replica.ts';
 import type { LogCall } from '../../../base/unsaved.ts';
+import { Invalid, need } from '../layer/values.ts';
 import { applyChange, changeText, stamped } from './changes.ts';
 import { coalesce } from './coalesce.ts';
+import { byRank, withCreations, withoutCreations, type Edit } from './creations.ts';
 import { applyInverting, type Inverse } from './inverse.ts';
 import type { DefaultsLine, LocalTree } from './local-tree.ts';
 import { callsOf } from './parts-with-files.ts';
@@ -18,19 +20,26 @@ import type { Step, Tree } from './tree.ts';
 /** Drafts with this much text do not wait for the end of their interval (our choice). */
 const MAX_HELD_LENGTH = 65_536;
 
-interface Draft {
-  readonly change: StateChange;
-  readonly calls: readonly LogCall[];
-  readonly steps: readonly Step[];
+/** What a change has: defaults, the starts of counters, and an edit. */
+interface Content extends Edit {
   readonly starts: readonly Step[];
   readonly defaults: DefaultsLine | undefined;
+}
+
+interface Draft extends Content {
+  readonly change: StateChange;
+  readonly calls: readonly LogCall[];
   readonly inverses: Inverse[];
 }
+
+/** The lines of a change by rank, each of which may be empty. */
+type Lines = readonly [defaults: string, created: string, edited: string];
 
 interface Parts {
   readonly log: ChangeLog<StateChange>;
   readonly local: LocalTree;
   readonly schemas: StateSchemas;
+  readonly counters: readonly (readonly string[])[];
   readonly version: number;
   readonly port: ReplicaPort;
   /** Reports a change that the log has refused. */
@@ -60,18 +69,28 @@ export class Drafts {
 
   /**
    * @param starts create counters. They are logged as defaults, so two devices that fill in one count it once
+   * @param mayCreate false for steps that are meant to overwrite
    * @returns the inverses of the steps
    * @throws Invalid, or HearsayError `HEARSAY_OVERLOADED`
    */
-  add(steps: readonly Step[], starts: readonly Step[] = []): Inverse[] {
-    const { log, port } = this.#parts;
+  add(steps: readonly Step[], starts: readonly Step[] = [], mayCreate = false): Inverse[] {
+    const { log, local, counters, port } = this.#parts;
     port.expectRoom();
-    const draft = this.#draft(port.newId(), steps, starts);
-    log.propose(draft.change);
-    this.#held.push(draft);
+    const { tree, defaults } = local.forChange(log.tip);
+    if (starts.length > 0) applyChange(tree, this.#parts.schemas, changeText(Rank.default, starts));
+    const plain = { ...withoutCreations(steps), starts, defaults };
+    const edit = mayCreate ? withCreations(tree, steps, counters) : plain;
+    const drafts = (edit.creations.size > 0 && this.#creating(tree, { ...plain, ...edit })) || [
+      this.#draft(tree, plain),
+    ];
+    local.loggedDefaults = defaults?.key ?? local.loggedDefaults;
+    for (const draft of drafts) {
+      log.propose(draft.change);
+      this.#held.push(draft);
+      this.#length += draft.change.text.length;
+    }
     this.#isTyping &&= steps.every(([verb]) => verb === 'type' || verb === 'cut');
-    this.#length += draft.change.text.length;
-    return draft.inverses;
+    return drafts.at(-1)?.inverses ?? [];
   }
 
   /** An event has named this change, so it must reach the log as it is. */
@@ -88,17 +107,16 @@ export class Drafts {
   }
 
   /**
-   * The drafts as one change, under the id that {@link send} gives to it, or to the first of several.
+   * The drafts as one change if they fit, under the id that {@link send} gives to it, or to the first of several.
    * @param tree has had the drafts, and does not move
    */
   asOne(tree: Tree): readonly LogCall[] {
     const { port, version } = this.#parts;
     const [first] = this.#held;
     if (first === undefined) return [];
-    const { steps, starts } = stepsOf(this.#held, tree);
-    const defaults = this.#held.find((draft) => draft.defaults)?.defaults;
-    const text = stamped(firstLine(defaults, starts) + changeText(Rank.edit, steps), version);
-    return callsOf({ id: first.change.id, text }, port.maxTextBytes, tree);
+    const lines = linesOf(tree, contentOf(this.#held, tree));
+    if (!fitsOneChange(lines)) return this.#held.flatMap(({ calls }) => calls);
+    return callsOf({ id: first.change.id, text: textOf(lines, version) }, port.maxTextBytes, tree);
   }
 
   /** Moves the tree, if there are several. */
@@ -114,31 +132,50 @@ export class Drafts {
     this.#isTyping = true;
   }
 
-  #draft(id: string, steps: readonly Step[], starts: readonly Step[]): Draft {
-    const { log, local, schemas, version, port } = this.#parts;
-    const [{ tree, defaults }, inverses] = [local.forChange(log.tip), [] as Inverse[]];
-    const edit = changeText(Rank.edit, steps);
-    if (starts.length > 0) applyChange(tree, schemas, changeText(Rank.default, starts));
-    applyChange(tree, schemas, edit, (step) => applyInverting(tree, step, inverses));
-    const change = { id, text: stamped(firstLine(defaults, starts) + edit, version) };
-    const calls = callsOf(change, port.maxTextBytes, tree);
-    local.loggedDefaults = defaults?.key ?? local.loggedDefaults;
-    return { change, calls, steps, starts, defaults, inverses };
+  /** `undefined` if a schema accepts the creations only together with the other steps. */
+  #creating(tree: Tree, content: Content): Draft[] | undefined {
+    const mark = tree.journal.length;
+    try {
+      if (fitsOneChange(linesOf(tree, content))) return [this.#draft(tree, content)];
+      const defaults = this.#draft(tree, { ...content, ...withoutCreations([]) });
+      return [defaults, this.#draft(tree, { ...content, starts: [], defaults: undefined })];
+    } catch (error) {
+      if (!(error instanceof Invalid)) throw error;
+      tree.undo(mark);
+      return undefined;
+    }
+  }
+
+  /** @param tree has had the defaults and the starts */
+  #draft(tree: Tree, content: Content, id = this.#parts.port.newId()): Draft {
+    const { schemas, version, port } = this.#parts;
+    const inverses: Inverse[] = [];
+    const lines = linesOf(tree, content);
+    for (const line of lines.slice(1))
+      if (line !== '') applyChange(tree, schemas, line, (step) => applyInverting(tree, step, inverses));
+    const change = { id, text: textOf(lines, version) };
+    return { ...content, change, calls: callsOf(change, port.maxTextBytes, tree), inverses };
   }
 
   /** Replaces the drafts in the log by one, unless that would be invalid. */
   #joined(id: string): Draft | undefined {
-    const [{ log, local }, held] = [this.#parts, this.#held];
-    const { steps, starts } = stepsOf(held, local.at(log.tip));
+    const [{ log, local, schemas }, held] = [this.#parts, this.#held];
+    const content = contentOf(held, local.at(log.tip));
     if (!this.#mayJoin) return undefined;
+    const { loggedDefaults } = local;
     for (const { change } of held) log.withdraw(change);
-    if (held.some(({ defaults }) => defaults)) local.loggedDefaults = '';
+    if (content.defaults !== undefined) local.loggedDefaults = '';
     try {
       local.at(log.tip);
-      const draft = this.#draft(id, steps, starts);
+      const { tree, defaults } = local.forChange(log.tip);
+      need(fitsOneChange(linesOf(tree, { ...content, defaults })), 'A change has at most two lines.');
+      if (content.starts.length > 0) applyChange(tree, schemas, changeText(Rank.default, content.starts));
+      const draft = this.#draft(tree, { ...content, defaults }, id);
+      local.loggedDefaults = defaults?.key ?? loggedDefaults;
       log.propose(draft.change);
       return { ...draft, inverses: held.flatMap(({ inverses }) => inverses) };
     } catch {
+      local.loggedDefaults = loggedDefaults;
       for (const { change } of held) log.propose(change);
       return undefined;
     }
@@ -160,13 +197,29 @@ export class Drafts {
   }
 }
 
-function stepsOf(drafts: readonly Draft[], tree: Tree): Pick<Draft, 'steps' | 'starts'> {
+/** @param tree has had the drafts */
+function contentOf(drafts: readonly Draft[], tree: Tree): Content {
   const steps = drafts.flatMap((draft) => draft.steps);
-  return { steps: coalesce(tree, steps), starts: drafts.flatMap((draft) => draft.starts) };
+  return {
+    steps: coalesce(tree, steps),
+    creations: new Map(drafts.flatMap(({ creations }) => [...creations])),
+    starts: drafts.flatMap(({ starts }) => starts),
+    defaults: drafts.find(({ defaults }) => defaults)?.defaults,
+  };
 }
 
-function firstLine(defaults: DefaultsLine | undefined, starts: readonly Step[]): string {
-  if (defaults === undefined && starts.length === 0) return '';
-  const steps = defaults === undefined ? [] : (JSON.parse(defaults.text) as [1, Rank, Step[]])[2];
-  return `${changeText(Rank.default, [...steps, ...starts])}\n`;
+function linesOf(tree: Tree, content: Content): Lines {
+  const { defaults, starts } = content;
+  const { created, edited } = byRank(tree, content);
+  const first = defaults === undefined ? [] : (JSON.parse(defaults.text) as [1, Rank, Step[]])[2];
+  const lineOf = (rank: Rank, steps: readonly Step[]): string => (steps.length === 0 ? '' : changeText(rank, steps));
+  return [lineOf(Rank.default, [...first, ...starts]), lineOf(Rank.adopted, created), lineOf(Rank.edit, edited)];
+}
+
+function fitsOneChange(lines: Lines): boolean {
+  return lines.includes('');
+}
+
+function textOf(lines: Lines, version: number): string {
+  return stamped(lines.filter((line) => line !== '').join('\n'), version);
 }

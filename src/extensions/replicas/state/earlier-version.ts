@@ -39,13 +39,12 @@ export class EarlierVersion {
 
   /** Shares an edit that a page of this version made before its start. @throws Invalid */
   redo([before, after]: Edit): void {
-    const { counters, unique, atomic, keepsIdsApart } = this.#store;
+    const { counters, unique, atomic } = this.#store;
     const defaults = this.#goBackTo(decode(parse(before)));
     const options = {
       counters,
       unique,
       atomic,
-      keepsIdsApart,
       maxWork: MAX_CHANGE_WORK,
       newKey: () => this.#port.newId(),
     };
@@ -71,7 +70,7 @@ export class EarlierVersion {
   #goBackTo(copy: unknown): string[] {
     const defaults = this.#tree.root === undefined ? [defaultsFor(this.#tree, copy).text] : [];
     for (const line of defaults) applyChange(this.#tree, undefined, line);
-    if (this.#store.keepsIdsApart) new IdAliases().align(this.#tree, copy);
+    new IdAliases().align(this.#tree, copy);
     diff(this.#tree, copy, { isOlder: true, newKey: () => this.#port.newId() });
     return defaults;
   }

@@ -3,7 +3,7 @@
  * named. A branch keeps its address as a tombstone, so an unknown address never stands for a removed one.
  */
 import { decode, Invalid, isBranch, kindOf, parse } from '../layer/values.ts';
-import { linesOf } from './changes.ts';
+import { isDefaultsLine, linesOf } from './changes.ts';
 import type { Problem } from './tree-follower.ts';
 import { addressOf, keyedMembers } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
@@ -11,7 +11,6 @@ import type { Step, Tree } from './tree.ts';
 /** Every checkpoint has them (our choice). */
 const MAX_UNBORN = 1_024;
 const WRITING_VERBS: readonly unknown[] = ['put', 'set', 'add', 'zero'];
-const BEGINS_WITH_DEFAULTS = /^\[(1|\[1,\d+\]),0,/;
 
 /**
  * `found` and `unknowable` hold for all later changes. Until then, this lists the branches that changes have named, and
@@ -23,7 +22,7 @@ export type Gaps = 'found' | 'unknowable' | readonly string[];
 export function gapsAfter(before: Gaps, tree: Tree, text: string, problems: readonly Problem[]): Gaps {
   const flattened = tree.flattened.splice(0);
   if (typeof before === 'string') return before;
-  const isWhole = problems.length === 0 && !BEGINS_WITH_DEFAULTS.test(text);
+  const isWhole = problems.length === 0 && !isDefaultsLine(text);
   if (isWhole && flattened.length === 0) return before;
   const unborn = new Set([...before, ...flattened]);
   const note = (address: string, value: unknown): void => {

@@ -39,6 +39,11 @@ export class LossTracker {
     this.#writers = writers;
   }
 
+  hasCreated(address: string): boolean {
+    const node = this.#tree.nodes.get(address);
+    return node !== undefined && this.#created.has(node);
+  }
+
   before(step: Step): void {
     if (!['put', 'set', 'remove'].includes(step[0])) return;
     const old = this.#tree.nodes.get(this.#tree.targetOf(step));

@@ -2,10 +2,33 @@
  * Makes a tree of a migration's result. Newer changes name its addresses, so they must not depend on what late changes
  * did elsewhere, and every release must graft alike. docs/protocol/state.md has the rule.
  */
-import { copyOf, idOf, isBranch, isKey, kindOf, membersOf, need, type Key, type Member } from '../layer/values.ts';
+import {
+  copyOf,
+  idOf,
+  Invalid,
+  isBranch,
+  isKey,
+  kindOf,
+  membersOf,
+  need,
+  type Key,
+  type Member,
+} from '../layer/values.ts';
 import { isSame } from './comparison.ts';
 import { LazyIds } from './lazy-ids.ts';
-import { addressOf, idOfNode, isGone, nameOf, newNode, numbering, Rank, valueOf, type TreeNode } from './tree-node.ts';
+import {
+  addressOf,
+  hasOnlySamples,
+  idOfNode,
+  isGone,
+  nameOf,
+  newNode,
+  numbering,
+  pathOf,
+  Rank,
+  valueOf,
+  type TreeNode,
+} from './tree-node.ts';
 import { Tree } from './tree.ts';
 
 /** A shorter id, such as a count, may mean different items in two lists. */
@@ -15,12 +38,12 @@ const ID_FIELDS = ['id', '_id', 'uuid', 'uid', 'guid'];
 
 type Place = Pick<TreeNode, 'address' | 'key'>;
 
-/** An old item, and a new list that has only a copy of it, because an earlier list has taken its address. */
-export type Copy = readonly [item: string, list: string];
-
-export interface Grafted {
-  readonly tree: Tree;
-  readonly copies: readonly Copy[];
+/** The first of two lists would get an item's edits, and a late change can make that the other one. */
+export class InTwoLists extends Invalid {
+  constructor(item: TreeNode) {
+    super('It puts one record into two lists. Let the second list hold ids, or give the copy an id of its own.');
+    this.path = pathOf(item);
+  }
 }
 
 /** The id that `idOf` gives a migration: the address, in base64url. */
@@ -32,7 +55,7 @@ export function lastingIdOf({ address }: TreeNode): string {
  * @param origins the node of each object and list that the migration was given
  * @throws Invalid
  */
-export function graft(old: Tree, value: unknown, origins: ReadonlyMap<unknown, TreeNode>): Grafted {
+export function graft(old: Tree, value: unknown, origins: ReadonlyMap<unknown, TreeNode>): Tree {
   return new Graft(old, origins).run(value);
 }
 
@@ -45,7 +68,8 @@ class Graft {
   readonly #itemsById = new Map<unknown, TreeNode>();
   readonly #strings = new Map<string, TreeNode>();
   readonly #claimed = new Set<TreeNode>();
-  readonly #copies: Copy[] = [];
+  /** An old item, and a new list that has found it taken. */
+  readonly #copies: (readonly [item: TreeNode, list: string])[] = [];
 
   constructor(old: Tree, origins: ReadonlyMap<unknown, TreeNode>) {
     this.#old = old;
@@ -53,13 +77,14 @@ class Graft {
     if (old.root !== undefined) this.#index(old.root, undefined);
   }
 
-  run(value: unknown): Grafted {
+  run(value: unknown): Tree {
     const top = newNode('', '', 'object', Rank.default);
     this.#nodes.set('', top);
     top.kids = [this.#create(top, { address: addressOf('', 'state'), key: 'state' }, value, undefined)];
     for (const node of this.#old.nodes.values()) if (isGone(node)) this.#keepTombstone(node);
-    const copies = this.#copies.filter(([item, list]) => this.#nodes.get(item)?.parent?.address !== list);
-    return { tree: new Tree(this.#nodes), copies };
+    for (const [item, list] of this.#copies)
+      if (this.#nodes.get(item.address)?.parent?.address !== list) throw new InTwoLists(item);
+    return new Tree(this.#nodes);
   }
 
   /** @param owner the id of the nearest object above that has one */
@@ -81,6 +106,7 @@ class Graft {
     const kept = old?.kind === node.kind && (isBranch(node.kind) || isSame(old, value)) ? old : undefined;
     this.#nodes.set(address, node);
     if (kept !== undefined) Object.assign(node, { rank: kept.rank, placeRank: kept.placeRank, added: kept.added });
+    node.isSample = old === undefined ? parent.isSample : hasOnlySamples(old);
     if (isBranch(node.kind)) node.kids = this.#kidsOf(node, value, idOf(value) ?? owner);
     else node.value = copyOf(value);
     const ids = (kept ?? this.#equalString(value, owner))?.ids;
@@ -106,7 +132,7 @@ class Graft {
     const byName = new Map(olds.map((old) => [oldKey(nameOf(valueOf(old))), old]));
     const namesakes = items.map((item) => byName.get(newKey(nameOf(item))));
     const claim = (old: TreeNode | undefined): TreeNode | undefined => {
-      if (old !== undefined && this.#claimed.has(old)) this.#copies.push([old.address, list]);
+      if (old !== undefined && this.#claimed.has(old)) this.#copies.push([old, list]);
       return this.#claim(old);
     };
     return items
@@ -130,10 +156,10 @@ class Graft {
   }
 
   /** A removed default must not return with the next version's defaults. */
-  #keepTombstone({ address, key, rank, parent, goneAfter }: TreeNode): void {
+  #keepTombstone({ address, key, rank, parent, goneAfter, isSample }: TreeNode): void {
     const home = parent && this.#nodes.get(parent.address);
     if (home?.kids === undefined || this.#nodes.has(address)) return;
-    this.#nodes.set(address, { ...newNode(address, key, 'scalar', rank, home), value: null, goneAfter });
+    this.#nodes.set(address, { ...newNode(address, key, 'scalar', rank, home), value: null, goneAfter, isSample });
   }
 }
 

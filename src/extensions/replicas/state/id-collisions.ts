@@ -11,7 +11,7 @@ import { decodeTree, encodeTree } from './tree-codec.ts';
 import { pathOf, type TreeNode } from './tree-node.ts';
 import type { Tree } from './tree.ts';
 
-/** Beyond any counter, and any alias of `ids: 'apart'`. */
+/** Beyond any counter, and any alias. */
 const FIRST_FREE_ID = 2e9;
 
 /** @param result what the step has returned for the tree */

@@ -6,7 +6,7 @@ import { inSlices, SLICE_BYTES } from '../layer/slices.ts';
 import type { GoneTarget, HistoryOptions, PastChange } from '../layer/state-history.ts';
 import { Invalid } from '../layer/values.ts';
 import { ItemTracker } from './changed-item.ts';
-import { applyChange, defaultsFor, linesOf } from './changes.ts';
+import { applyChange, defaultsFor, isDefaultsLine, linesOf } from './changes.ts';
 import { LossTracker, type Loss, type Writers } from './gone-values.ts';
 import { addInverse, applyInverting, type Inverse } from './inverse.ts';
 import type { SharedStore } from './shared-store.ts';
@@ -60,12 +60,12 @@ export async function inversesOf(
   const wanted = checkedIds(id);
   if (isGoneTarget(target)) expectText('address', address);
   const versions = new Map<number, { readonly inverses: Inverse[]; readonly replay: VersionReplay | undefined }>();
-  for await (const { tree, line, logged, replay, losses } of changesIn(log, store)) {
+  for await (const { tree, lines, logged, replay, losses } of changesIn(log, store)) {
     if (wanted.delete(logged.id)) {
       const inverses = versions.get(logged.version)?.inverses ?? [];
       const own =
         address === undefined
-          ? invert(tree, line)
+          ? invert(tree, lines)
           : losses.filter(({ gone }) => gone.address === address).map(({ inverse }) => inverse());
       for (const one of own) addInverse(inverses, one);
       versions.set(logged.version, { inverses, replay });
@@ -84,11 +84,11 @@ function isGoneTarget(target: unknown): target is GoneTarget {
   return typeof target === 'object' && target !== null && !Array.isArray(target);
 }
 
-/** @param tree has just had the line */
-function invert(tree: Tree, line: string): Inverse[] {
+/** @param tree has just had the lines */
+function invert(tree: Tree, lines: readonly string[]): Inverse[] {
   const inverses: Inverse[] = [];
   tree.undo();
-  applyChange(tree, undefined, line, (step) => applyInverting(tree, step, inverses));
+  for (const line of lines) applyChange(tree, undefined, line, (step) => applyInverting(tree, step, inverses));
   return inverses;
 }
 
@@ -108,10 +108,10 @@ interface Due {
   readonly replay?: VersionReplay | undefined;
 }
 
-/** A change that has just been applied. The tree's journal holds its last line. */
+/** A change that has just been applied. The tree's journal holds its valid lines, apart from the defaults. */
 interface Applied extends Due {
   readonly change: PastChange;
-  readonly line: string;
+  readonly lines: readonly string[];
   readonly losses: readonly Loss[];
 }
 
@@ -162,8 +162,8 @@ async function* byVersion(replay: VersionReplay, log: Log, store: SharedStore): 
 /** @returns nothing for an invalid change */
 function applyCounting({ tree, logged, writers, replay }: Due, { versions }: SharedStore): Applied[] {
   const schemas = versions.schemasOf(logged.version);
-  const [line, defaults] = attempt(() => linesOf(logged.text))?.reverse() ?? [];
-  if (line === undefined) return [];
+  const all = attempt(() => linesOf(logged.text)) ?? [];
+  const [defaults] = all[0] !== undefined && isDefaultsLine(all[0]) ? all.splice(0, 1) : [];
   if (defaults !== undefined) attempt(() => applyChange(tree, schemas, defaults));
   tree.journal.length = 0;
   const change = { id: logged.id, by: logged.context.by, at: logged.context.count, added: 0, removed: 0, changed: 0 };
@@ -173,17 +173,19 @@ function applyCounting({ tree, logged, writers, replay }: Due, { versions }: Sha
     if (!Array.isArray(step)) return tree.step(step); // It refuses the change.
     const written = tree.writes.length;
     if (step[0] === 'remove') change.removed += countOf([tree.nodes.get(step[1])]);
+    const isPlacing = step[0] === 'move' && lossTracker.hasCreated(step[1]);
     lossTracker.before(step);
     tracker.step(tree, step);
     lossTracker.after(step, tree.writes.slice(written));
     if (step[0] === 'put') change.added += countOf(tree.writes.slice(written).map(({ node }) => node));
-    else if (step[0] !== 'remove') change.changed += 1;
+    else if (step[0] !== 'remove' && !isPlacing) change.changed += 1;
   };
-  if (attempt(() => applyChange(tree, schemas, line, apply)) === undefined) return [];
+  const lines = all.filter((line) => attempt(() => applyChange(tree, schemas, line, apply)));
+  if (lines.length === 0) return [];
   const { item } = tracker;
   const losses = lossTracker.end(change.by);
   const gone = losses.filter(({ isListed }) => isListed).map((loss) => loss.gone);
-  return [{ logged, tree, writers, replay, line, losses, change: Object.assign(change, item && { item }, { gone }) }];
+  return [{ logged, tree, writers, replay, lines, losses, change: Object.assign(change, item && { item }, { gone }) }];
 }
 
 /** An item counts once, and a field as the items in it, so that a whole list does not look like one thing. */

@@ -3,7 +3,7 @@ import { assert, expect, HearsayError } from '../../../base/errors.ts';
 import type { Schema } from '../../../marks/schema-validation.ts';
 import { build, hash, Invalid, isBranch, kindOf, need, textOf, type Member } from '../layer/values.ts';
 import { errorOf } from '../../../wrapper/effects/event-effects.ts';
-import { graft, lastingIdOf, type Grafted } from './graft.ts';
+import { graft, lastingIdOf } from './graft.ts';
 import { checkSchemas, StateSchemas } from './state-schemas.ts';
 import { valueOf, type TreeNode } from './tree-node.ts';
 import type { Tree } from './tree.ts';
@@ -57,7 +57,7 @@ export interface StepListener {
   /** Each result of `idOf`. */
   readonly id?: (id: string) => void;
   /** Each result of `up`, with the tree that it got. */
-  readonly result?: (from: number, tree: Tree, value: unknown, grafted: Grafted) => void;
+  readonly result?: (from: number, tree: Tree, value: unknown) => void;
 }
 
 export class Versions {
@@ -96,10 +96,9 @@ export class Versions {
       const first = textOf(run(step, tree.root).value);
       const { value, origins } = run(step, tree.root, listener?.id);
       need(textOf(value) === first, 'It gave two results for the same data. Use no clock, and take ids from `idOf`.');
-      const grafted = graft(tree, value, origins);
-      const next = grafted.tree;
+      const next = graft(tree, value, origins);
       this.schemasOf(from + 1).check(next, next.root ? [{ node: next.root }] : []);
-      listener?.result?.(from, tree, value, grafted);
+      listener?.result?.(from, tree, value);
       return next;
     } catch (cause) {
       throw new MigrationFailed(from, cause);

@@ -44,13 +44,13 @@ function* formsOf(replay: VersionReplay, rebuilt: Rebuilt | undefined, current: 
   }
 }
 
-function hasAll(tree: Tree, held: unknown, { initial, keepsIdsApart }: SharedStore, newKey: () => string): boolean {
+function hasAll(tree: Tree, held: unknown, { initial }: SharedStore, newKey: () => string): boolean {
   if (tree.root === undefined || tree.root.kind !== kindOf(held)) return false;
   const logged = valueOf(tree.root);
   const copy = withoutDefaults(held, initial, logged);
   // A store that persists as JSON has its dates as text.
   if (JSON.stringify(copy) === JSON.stringify(logged) && isJson(held)) return true;
-  if (keepsIdsApart) new IdAliases().align(tree, copy);
+  new IdAliases().align(tree, copy);
   return !changesData(tree, diff(tree, copy, { isOlder: true, newKey }));
 }
 

@@ -11,13 +11,12 @@ import { textOf } from '../layer/values.ts';
 import { errorOf } from '../../../wrapper/effects/event-effects.ts';
 import { decodeState, encodeState } from '../object/snapshot-codec.ts';
 import { CHANGE_FORMAT, versionOf } from './changes.ts';
-import type { Grafted } from './graft.ts';
+import { InTwoLists } from './graft.ts';
 import { collisionIn } from './id-collisions.ts';
 import type { LastSession } from './outside-edits.ts';
 import { overriddenWrites, type OverriddenWrite } from './overridden-writes.ts';
 import type { SharedStore } from './shared-store.ts';
 import { hasSameResult, resultsOf, sampleOf, type StepSample } from './step-samples.ts';
-import { swappedCopies } from './swapped-copies.ts';
 import { encodeTree } from './tree-codec.ts';
 import { withRefusals, type Problem, type StateChange } from './tree-follower.ts';
 import type { Tree } from './tree.ts';
@@ -61,7 +60,6 @@ interface Outcome {
   readonly overridden: readonly OverriddenWrite[];
   /** The event for the first step that drops an item over its id. */
   readonly collision: AgentEvent | undefined;
-  readonly swaps: readonly AgentEvent[];
 }
 
 export class Rebuilder {
@@ -72,8 +70,6 @@ export class Rebuilder {
   readonly #parts: Parts;
   #running: Promise<void> | undefined;
   #unsaved: Pick<Outcome, 'rebuilt' | 'samples'> | undefined;
-  /** Those of the last rebuild, which an earlier run may have made. */
-  #samples: readonly StepSample[] = [];
   #hasRestored = false;
   #hasCollision = false;
   /** The changes whose faults the last rebuild had, and so has reported. */
@@ -86,10 +82,18 @@ export class Rebuilder {
   /**
    * Settles the log before the app starts.
    * @param hasOwnCopy whether the store's data are better than those of a migration that fails on most of the log
+   * @throws MigrationFailed if a new step puts one record into two lists
    */
   start(hasOwnCopy: boolean): void {
-    const { log } = this.#parts;
-    if (log.needsRebuild) this.#take(atOnce(this.#rebuild()), hasOwnCopy);
+    const { log, port, store } = this.#parts;
+    const { current, fingerprint } = store.versions;
+    const hasStarted = current === 0 || port.read('started') === fingerprint;
+    const outcome = log.needsRebuild ? atOnce(this.#rebuild()) : undefined;
+    // Once the steps have run here, a friend's change must not stop the app. It is left out, as for any other fault.
+    const copying = outcome?.faults.find(({ error }) => error.cause instanceof InTwoLists);
+    if (copying !== undefined && !hasStarted) throw copying.error;
+    if (outcome !== undefined) this.#take(outcome, hasOwnCopy);
+    if (!hasStarted) port.write('started', fingerprint);
   }
 
   /** Goes on from an earlier run's rebuild, if it was whole and the steps still give its results. Acts only once. */
@@ -102,7 +106,6 @@ export class Rebuilder {
       Uint8Array,
       StepSample[],
     ];
-    if (isReadable(format)) this.#samples = samples;
     if (format !== CACHE_FORMAT + store.format) return;
     this.isCorrected = !samples.every((sample) => hasSameResult(store.versions, sample));
     const rebuilt = decodeState(bytes) as Rebuilt;
@@ -161,12 +164,11 @@ export class Rebuilder {
   }
 
   /** Call it in the task that moves the log, so that the app gets the events with the state that they describe. */
-  #report({ problems, overridden, collision, swaps, faults }: Outcome): void {
+  #report({ problems, overridden, collision, faults }: Outcome): void {
     const { port, report } = this.#parts;
     for (const [change, own] of problems) for (const problem of own) report(change, problem);
     for (const { address, path, value } of overridden)
       port.report({ name: 'call-rejected', reason: 'overridden', path, value }, `${address} ${textOf(value)}`);
-    for (const swap of swaps) port.report(swap);
     if (collision !== undefined && !this.#hasCollision) port.report(collision);
     this.#hasCollision = collision !== undefined;
     for (const { error, change } of faults.filter((fault) => !this.#faulty.has(fault.change.id))) {
@@ -180,7 +182,6 @@ export class Rebuilder {
     const { log, port } = this.#parts;
     const { rebuilt, faults, changes, samples } = outcome;
     this.#report(outcome);
-    this.#samples = samples;
     const lacksMost = faults.length > MAX_LEFT_OUT || faults.some(({ change }) => change.position === 0);
     this.failure = hasOwnCopy && lacksMost ? faults[0]?.error : undefined;
     if (this.failure !== undefined) return;
@@ -203,11 +204,8 @@ export class Rebuilder {
     const whole = new VersionReplay(store.versions, changes.slice(0, length));
     const samples: StepSample[] = [];
     let collision: AgentEvent | undefined;
-    const swaps: AgentEvent[] = [];
-    const result = (from: number, given: Tree, value: unknown, grafted: Grafted): void => {
-      samples.push(sampleOf(from, given, value, grafted.copies));
-      const last = this.#samples.find(([step]) => step === from);
-      if (last !== undefined) swaps.push(...swappedCopies(store.versions, last, grafted).slice(0, MAX_PROBLEMS));
+    const result = (from: number, given: Tree, value: unknown): void => {
+      samples.push(sampleOf(from, given, value));
       collision ??= collisionIn(store.versions, from, given, value);
     };
     const { replay, tree, faults } = yield* whole.lastGood(current, visit, { result });
@@ -223,7 +221,7 @@ export class Rebuilder {
     const isPartial = isFaulty || collision !== undefined;
     const history = histories[length - 1] ?? '';
     const rebuilt = { history, snapshot, tail: changes.slice(length), isPartial, results: resultsOf(samples) };
-    return { rebuilt, faults, changes, samples, problems: met.slice(-MAX_PROBLEMS), overridden, collision, swaps };
+    return { rebuilt, faults, changes, samples, problems: met.slice(-MAX_PROBLEMS), overridden, collision };
   }
 
   *#read(): Work<Reading> {

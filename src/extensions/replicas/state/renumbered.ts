@@ -1,35 +1,56 @@
 /** Pairs the items of a list that its app has numbered anew. By their ids, each would overwrite its neighbour. */
 import { membersOf, type Key } from '../layer/values.ts';
+import { isSame } from './comparison.ts';
 import { isCounted } from './counted-ids.ts';
 import { ID_FIELDS, identityOf } from './identity-of.ts';
-import { addTo, labelOf, pairsOf, type Middle } from './matching.ts';
+import { addTo, identityOfNode, labelOf, pairsOf, type Middle } from './matching.ts';
 import { valueOf, type TreeNode } from './tree-node.ts';
 
+type Pairs = (TreeNode | undefined)[];
+
 /**
- * As `pairsOf`, but first pairs the items that differ at most in an id from a counter, and have no equal.
+ * As `pairsOf`, but first pairs the changed items that differ at most in an id from a counter, and have no equal.
  * @param items the whole list. An id that it holds twice names no item, so neither holder is paired in this way
  */
-export function pairsByContent(middle: Middle, items: readonly unknown[]): (TreeNode | undefined)[] {
-  const olds = groupsOf(middle.olds, (old) => contentOf(valueOf(old)));
-  const news = groupsOf(middle.members, ([, item]) => contentOf(item));
-  const byId = groupsOf(olds.size > 0 ? items : [], identityOf);
-  const found = middle.members.map(([, item]) => {
-    const content = contentOf(item);
-    const groups = [olds.get(content), news.get(content), byId.get(identityOf(item))];
-    return groups.every((group) => group?.length === 1) ? olds.get(content)?.[0] : undefined;
-  });
-  const paired = new Set(found);
-  const rest = pairsOf('list', {
-    ...middle,
-    olds: middle.olds.filter((old) => !paired.has(old)),
-    members: middle.members.filter((_, at) => found[at] === undefined),
-  }).values();
-  return found.map((old) => old ?? rest.next().value);
+export function pairsByContent(middle: Middle, items: readonly unknown[]): Pairs {
+  const byId = pairsOf('list', middle);
+  if (!middle.olds.some((old) => isCounted(identityOfNode(old)))) return byId;
+  const unchanged = middle.members.map(([, item], at) => (byId[at] && isSame(byId[at], item) ? byId[at] : undefined));
+  const changed = without(middle, unchanged);
+  const isOneEdit = changed.olds.length === 1 && changed.members.length === 1 && !byId.includes(undefined);
+  if (isOneEdit || changed.olds.length === 0 || changed.members.length === 0) return byId;
+  const found = filled(unchanged, renumberedIn(changed, items));
+  return filled(found, pairsOf('list', without(middle, found)));
 }
 
 export function isRenumbered(old: TreeNode, item: unknown): boolean {
   const content = old.parent?.kind === 'list' ? contentOf(item) : undefined;
   return content !== undefined && content === contentOf(valueOf(old));
+}
+
+function renumberedIn({ olds, members }: Middle, items: readonly unknown[]): Pairs {
+  const before = groupsOf(olds, (old) => contentOf(valueOf(old)));
+  const contents = members.map(([, item]) => contentOf(item));
+  const now = groupsOf(contents, (content) => content);
+  const byId = groupsOf(contents.some((content) => before.has(content)) ? items : [], identityOf);
+  return members.map(([, item], at) => {
+    const groups = [before.get(contents[at]), now.get(contents[at]), byId.get(identityOf(item))];
+    return groups.every((group) => group?.length === 1) ? before.get(contents[at])?.[0] : undefined;
+  });
+}
+
+function without(middle: Middle, pairs: Pairs): Middle {
+  const paired = new Set(pairs);
+  return {
+    ...middle,
+    olds: middle.olds.filter((old) => !paired.has(old)),
+    members: middle.members.filter((_, at) => pairs[at] === undefined),
+  };
+}
+
+function filled(pairs: Pairs, gaps: Pairs): Pairs {
+  const rest = gaps.values();
+  return pairs.map((old) => old ?? rest.next().value);
 }
 
 /** Items without a text, such as `{ id, count }`, differ mainly in their ids. */

@@ -25,12 +25,14 @@ import { isSame } from './comparison.ts';
 import { changedBy, counterStartsOf, diff, groundworkOf, type DiffOptions } from './diff.ts';
 import { Drafts } from './drafts.ts';
 import { EarlierVersion } from './earlier-version.ts';
-import { IdAliases, namesakesIn } from './id-aliases.ts';
+import { IdAliases } from './id-aliases.ts';
 import { Reversal, type Inverse } from './inverse.ts';
 import { LocalTree } from './local-tree.ts';
 import { historyOf, inversesOf, stateBefore, type Inverted } from './log-reader.ts';
+import { expectUnambiguous, namesakesIn } from './namesakes.ts';
 import { present, shallowCopy } from './present.ts';
 import { Rebuilder } from './rebuilder.ts';
+import { SampleReplacer } from './sample-replacer.ts';
 import type { SharedStore } from './shared-store.ts';
 import { StateStart, type Progress } from './state-start.ts';
 import { TreeFollower, type Problem, type Refusal, type StateChange, type TreeSnapshot } from './tree-follower.ts';
@@ -45,7 +47,7 @@ const HIDDEN_DATA = 'An edit could overwrite data that only a newer version show
 const CROWDED_OUT = 'Too many large changes were made at the same time. Make this one again.';
 const RESET =
   'The store was reset to its initial state, so the app has closed, and friends keep their data. At a logout, close the app first. To clear the data for everybody, write new empty values, such as `{ cards: [] }`.';
-const DUPLICATE_ID = "Two items have one id. Make ids at random, or set `ids: 'apart'` if they come from a counter.";
+const DUPLICATE_ID = 'Two items have one id. Unless it names one thing, make ids at random.';
 
 /** It has no tree where only a rebuild can make one. */
 interface Snapshot extends Partial<TreeSnapshot> {
@@ -78,10 +80,11 @@ export class StateReplica implements Replica<Snapshot> {
   readonly #author: Author;
   readonly #undos = new UndoStack();
   readonly #aliases = new Map<string, string>();
-  readonly #ids: IdAliases | undefined;
+  readonly #samples = new SampleReplacer();
   readonly #accepted = new Set<string>();
   /** Until `attach`. */
   #start: StateStart | undefined;
+  #ids = new IdAliases();
   #waiting = new Map<string, string[]>();
   #shown: Entry<StateChange> = ORIGIN;
   /** The steps by which the store differed from the value that `set` gave it. */
@@ -111,7 +114,6 @@ export class StateReplica implements Replica<Snapshot> {
     this.log = log;
     [this.#store, this.#port, this.#session] = [store, port, port.newId()];
     this.#author = new Author(this.#session, () => port.hasUnconfirmed());
-    this.#ids = store.keepsIdsApart ? new IdAliases() : undefined;
     this.#start = new StateStart(store, port, log);
     this.#follower = new TreeFollower(versions, report);
     this.#rebuilder = new Rebuilder({ log, store, port, report });
@@ -120,6 +122,7 @@ export class StateReplica implements Replica<Snapshot> {
       log,
       local: this.#local,
       schemas,
+      counters: store.counters,
       version: versions.current,
       port,
       refuse: (error) => this.#refuse(error),
@@ -224,8 +227,13 @@ export class StateReplica implements Replica<Snapshot> {
 
   attach(): void {
     this.#local.loggedDefaults = this.#port.read('defaults');
-    this.#starting.finish(this.#local, this.#rebuilder, (value) => this.#diff(value));
-    this.#ids?.claimAll(this.#follower.tree);
+    const aliased = this.#port.read('aliased') as string[] | undefined;
+    this.#ids = new IdAliases(aliased, (now) => this.#port.writeTelling('aliased', now));
+    this.#starting.finish(this.#local, this.#rebuilder, (value) => {
+      this.#ids.align(this.#follower.tree, value);
+      return this.#diff(value);
+    });
+    this.#ids.claimAll(this.#follower.tree);
     [this.#start, this.#shown, this.#previous] = [undefined, this.log.tip, undefined];
     const noticed = (): void => {
       this.#isEdited = true;
@@ -293,6 +301,7 @@ export class StateReplica implements Replica<Snapshot> {
       if (sends()) this.#drafts.send();
       this.#show(old);
     }
+    if (this.#samples.isDue) this.#replaceSamples();
     this.#previous = undefined;
     if (this.#hasNewer && !this.#isOutdated) this.#port.report({ name: 'outdated' });
     this.#isOutdated ||= this.#hasNewer;
@@ -343,7 +352,7 @@ export class StateReplica implements Replica<Snapshot> {
     if (this.#baseline !== undefined) {
       this.#isStale = true;
       if (before === undefined && this.#isUnedited()) return void (this.#baseline = undefined);
-      this.#local.at(this.#shown);
+      this.#ids.restore(this.#local.at(this.#shown));
       this.#diff(this.#baseline);
       this.#baseline = undefined;
     }
@@ -373,20 +382,25 @@ export class StateReplica implements Replica<Snapshot> {
    */
   #share(seen: Entry<StateChange>, read: () => unknown, before?: unknown, isEcho?: (tree: Tree) => boolean): void {
     try {
-      const edit =
-        before === undefined ? this.#diff(read(), { maxWork: MAX_CHANGE_WORK }) : this.#editOf(before, read());
+      const { tree } = this.#follower;
+      const unseen = before === undefined ? undefined : changedBy(this.#goBackTo(before), tree);
+      const namesakes = before === undefined ? this.#ids.namesakes : namesakesIn(tree);
+      const found = this.#diff(read(), { maxWork: MAX_CHANGE_WORK, ids: this.#ids });
+      const edit = found.filter(([verb, address]) => verb !== 'remove' || unseen?.has(address) !== true);
       if (edit.length === 0) return;
-      if (isEcho?.(this.#follower.tree) === true) return this.#dropEcho();
+      if (isEcho?.(tree) === true) return this.#dropEcho();
+      expectUnambiguous(tree, found, namesakes);
       if (this.#rebuilder.failure !== undefined) throw this.#rebuilder.failure;
       // Any change logs this version's defaults, which the migrations would put in place of the shared data.
       need(!this.#beganNewer || !this.#local.hasDefaultValues, HIDDEN_DATA, 'unknown-format');
-      if (this.#ids?.claim(this.#follower.tree, edit) === true) this.#isStale = true;
-      this.#store.edited(edit, this.#follower.tree);
-      const steps = [...groundworkOf(this.#follower.tree, edit, this.#unshared), ...edit];
-      const starts = counterStartsOf(this.#follower.tree, edit, this.#unshared);
+      this.#ids.claim(tree, edit);
+      this.#store.edited(edit, tree);
+      const steps = [...groundworkOf(tree, edit, this.#unshared), ...edit];
+      const starts = counterStartsOf(tree, edit, this.#unshared);
       const inverses = this.#drafts.add(
         withDigests(steps, () => this.#local.at(seen)),
         starts,
+        true,
       );
       this.#undos.edited(inverses, this.#port.now(), currentComposition());
     } catch (thrown) {
@@ -394,15 +408,16 @@ export class StateReplica implements Replica<Snapshot> {
     }
   }
 
-  /** The steps from an older copy to its edited form, without the removals that its user may not have meant. */
-  #editOf(before: unknown, after: unknown): Step[] {
-    const unseen = changedBy(this.#goBackTo(before), this.#follower.tree);
-    const namesakes = this.#ids === undefined ? [] : namesakesIn(this.#follower.tree);
-    const steps = this.#diff(after, { maxWork: MAX_CHANGE_WORK });
-    const removed = new Set(steps.flatMap(([verb, address]) => (verb === 'remove' ? address : [])));
-    const ambiguous = new Set(namesakes.filter((all) => all.every((address) => removed.has(address))).flat());
-    if (ambiguous.size > 0) this.#port.report({ name: 'call-rejected', reason: 'ambiguous' });
-    return steps.filter(([verb, address]) => verb !== 'remove' || !(unseen.has(address) || ambiguous.has(address)));
+  #replaceSamples(): void {
+    this.#leave();
+    try {
+      const steps = this.#samples.stepsIn(this.#local.at(this.log.tip));
+      if (steps.length > 0) this.#drafts.add(steps);
+      this.#drafts.send();
+    } catch (thrown) {
+      this.#refuse(thrown);
+    }
+    this.#show(this.#store.get());
   }
 
   #show(old: unknown): void {
@@ -412,7 +427,7 @@ export class StateReplica implements Replica<Snapshot> {
       const tree = this.#local.at(this.log.tip);
       const root = tree.root!;
       [this.#shown, this.#isStale] = [this.log.tip, false];
-      this.#ids?.apply(tree);
+      this.#ids.apply(tree, this.#follower.takeWritten());
       // `old` has lasting ids where the store may have provisional ones.
       const mustSet = this.#isFirstShow || store.lastingIds.length > 0;
       if (isSame(root, old, store.isImmutable) && !mustSet) return;
@@ -435,16 +450,15 @@ export class StateReplica implements Replica<Snapshot> {
 
   /** Brings the tree to an older copy, so that the next diff finds only what was changed in that copy. */
   #goBackTo(copy: unknown): Step[] {
+    this.#ids.align(this.#follower.tree, copy);
     return this.#diff(copy, { isOlder: true });
   }
 
-  #diff(value: unknown, options?: Pick<DiffOptions, 'maxWork' | 'isOlder'>): Step[] {
+  #diff(value: unknown, options?: Pick<DiffOptions, 'maxWork' | 'isOlder' | 'ids'>): Step[] {
     const { tree } = this.#follower;
     if (isSame(tree.root!, value, this.#store.isImmutable)) return [];
-    if (options?.maxWork === undefined) this.#ids?.align(tree, value);
-    const { counters, unique, atomic, text, keepsIdsApart } = this.#store;
+    const { counters, unique, atomic, text } = this.#store;
     return diff(tree, value, {
-      keepsIdsApart,
       counters,
       unique,
       atomic,
@@ -550,7 +564,9 @@ export class StateReplica implements Replica<Snapshot> {
     }
     const { reason, path, value, address } = problem;
     const key = reason === 'superseded' ? `${id} ${address}` : id;
-    if (reason === 'duplicate-id') port.report({ name: reason, reason, path, value, detail: DUPLICATE_ID }, id);
+    if (reason === 'sample') {
+      if (isMine) this.#samples.note(address, value);
+    } else if (reason === 'duplicate-id') port.report({ name: reason, reason, path, value, detail: DUPLICATE_ID }, id);
     else if (reason === 'text' || reason === 'counter' || reason === 'removed')
       port.report({ name: 'state-replaced', ...peer, reason, path, previous: value, value: id }, `${id} ${address}`);
     else if (isMine) port.report({ name: 'call-rejected', reason, path, value, previous: this.#copyOfStore() }, key);

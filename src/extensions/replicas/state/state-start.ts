@@ -75,8 +75,14 @@ export class StateStart {
     // `existing` also decides about a field that an update shares, and about an app that ran in another form.
     const all = { initial: this.#store.initial, held: this.held };
     const [now, before] = [outlineOf(all.initial), port.read('fields') as Outline | undefined];
-    if (JSON.stringify(now) === JSON.stringify(before)) return;
-    let data = this.#isFirst ? undefined : before === undefined ? all : newFields(all, now, before, tree.root);
+    // Release 0.12 took such items for defaults, and logged them only with a first edit.
+    const isUnlogged = this.#store.hasInferredItems && tree.root === undefined;
+    if (JSON.stringify(now) === JSON.stringify(before) && !isUnlogged) return;
+    let data = this.#isFirst
+      ? undefined
+      : before === undefined || isUnlogged
+        ? all
+        : newFields(all, now, before, tree.root);
     // The store's copy of a field that a migration has made is no existing data.
     if (data && tree.root && this.#hasOtherSteps) data = newFields(data, now, outlineOf(valueOf(tree.root)), tree.root);
     const adoption = data && this.#adoption(tree, data);

@@ -24,11 +24,13 @@ export function encodeTree(tree: Tree): Uint8Array {
     added,
     goneAfter,
     mayReturn,
+    isSample,
     ids,
   } of numbers.keys()) {
     const row: Row = [address, key, kind, rank, parent ? numberOf(parent) : -1, kids?.map(numberOf) ?? encode(value)];
     if (placeRank !== rank || added !== 0 || goneAfter !== undefined || ids !== undefined)
-      row.push({ placeRank, added, goneAfter, mayReturn, ids: ids?.saved });
+      row.push({ placeRank, added, goneAfter, mayReturn, ...(isSample && { isSample }), ids: ids?.saved });
+    else if (isSample) row.push({ isSample });
     rows.push(row);
   }
   return new TextEncoder().encode(JSON.stringify([tree.nodes.size, rows]));

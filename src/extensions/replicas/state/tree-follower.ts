@@ -7,12 +7,14 @@ import { gapsAfter, type Gaps } from './gaps.ts';
 import type { Versions } from './migrations.ts';
 import { Mismatch, type StateSchemas } from './state-schemas.ts';
 import { decodeTree, encodeTree } from './tree-codec.ts';
+import type { TreeNode } from './tree-node.ts';
 import { Tree, type Note, type Undo } from './tree.ts';
 
 export const MAX_REFUSALS = 256;
 const MAX_WITNESS_LENGTH = 4_096;
 const MAX_UNDOABLE_CHANGES = 2_048;
 const MAX_UNDO_RECORDS = 65_536;
+const MAX_WRITTEN = 4_096;
 
 export interface StateChange extends Change {
   /** Absent while the change is pending. */
@@ -59,6 +61,7 @@ export class TreeFollower {
   readonly #applied: Applied[] = [];
   readonly #byHistory = new Map<string, Applied>();
   #records = 0;
+  #written: TreeNode[] | undefined;
 
   constructor(versions: Versions, report: (change: StateChange, problem: Problem) => void) {
     this.#version = versions.current;
@@ -95,6 +98,13 @@ export class TreeFollower {
     return this.tree;
   }
 
+  /** The nodes that changes have written since the last call. `undefined` if any may be. */
+  takeWritten(): readonly TreeNode[] | undefined {
+    const written = this.#written;
+    this.#written = [];
+    return written;
+  }
+
   save(end: Entry<StateChange>): TreeSnapshot {
     const tree = encodeTree(this.follow(end, MAX_UNDOABLE_CHANGES));
     return { tree, refusals: this.refusalsAt(end.history)!, gaps: this.gapsAt(end.history) };
@@ -128,6 +138,7 @@ export class TreeFollower {
   #load({ history, snapshot }: Entry<StateChange>): void {
     const saved = snapshot as TreeSnapshot | undefined;
     for (const applied of this.#applied.splice(0)) this.#drop(applied);
+    this.#written = undefined;
     this.tree = saved ? decodeTree(saved.tree) : new Tree();
     this.#gaps = saved ? (saved.gaps ?? 'unknowable') : [];
     this.#push(history, saved?.refusals ?? []);
@@ -137,10 +148,16 @@ export class TreeFollower {
     const { refusals, gaps } = this.#applied.at(-1)!;
     this.#gaps = gaps === 'found' ? gaps : 'unknowable';
     if (versionOf(change.text) !== this.#version) return refusals;
-    const problems = applyLines(this.tree, this.#schemas, change.text);
+    const problems = applyLines(this.tree, this.#schemas, change.text, () => this.#noteWrites());
     for (const problem of problems) this.#report(change, problem);
     this.#gaps = gapsAfter(gaps, this.tree, change.text, problems);
     return withRefusals(refusals, change, problems);
+  }
+
+  #noteWrites(): void {
+    const { writes } = this.tree;
+    if ((this.#written?.length ?? 0) + writes.length > MAX_WRITTEN) this.#written = undefined;
+    for (const { node, lostItem } of writes) if (!lostItem) this.#written?.push(node);
   }
 
   #push(history: string, refusals: readonly Refusal[]): void {
@@ -160,7 +177,7 @@ export class TreeFollower {
 }
 
 /** Applies each valid line of a text. */
-export function applyLines(tree: Tree, schemas: StateSchemas, text: string): Problem[] {
+export function applyLines(tree: Tree, schemas: StateSchemas, text: string, applied?: () => void): Problem[] {
   const problems: Problem[] = [];
   const attempt = (run: () => unknown): void => {
     try {
@@ -171,7 +188,11 @@ export function applyLines(tree: Tree, schemas: StateSchemas, text: string): Pro
     }
   };
   attempt(() => {
-    for (const line of linesOf(text)) attempt(() => problems.push(...applyChange(tree, schemas, line)));
+    for (const line of linesOf(text))
+      attempt(() => {
+        problems.push(...applyChange(tree, schemas, line));
+        applied?.();
+      });
   });
   return problems;
 }

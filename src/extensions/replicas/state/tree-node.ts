@@ -35,6 +35,8 @@ export interface TreeNode {
   goneAfter: string | undefined;
   /** A default that only adopted data lacked returns when somebody writes in it. */
   mayReturn: boolean;
+  /** Whether it stands for a default, although its rank is higher. It decides no step. */
+  isSample: boolean;
   /** Set on a string that has had text steps. */
   ids: LazyIds | undefined;
   /** An object of the store that equals this branch. Any change below clears it. */
@@ -60,6 +62,7 @@ export function newNode(address: string, key: Key, kind: Kind, rank: Rank, paren
     added: 0,
     goneAfter: undefined,
     mayReturn: false,
+    isSample: false,
     ids: undefined,
     twin: undefined,
     twinAt: 0,
@@ -79,6 +82,15 @@ export function isGone(node: TreeNode): boolean {
 export function isAlive(node: TreeNode | undefined): boolean {
   for (let at = node; at !== undefined; at = at.parent) if (isGone(at)) return false;
   return node !== undefined;
+}
+
+/** Whether nobody has entered data in a node or below it. */
+export function hasOnlySamples({ rank, isSample, added, ids, kids = [] }: TreeNode): boolean {
+  return (rank === Rank.default || isSample) && added === 0 && ids === undefined && kids.every(hasOnlySamples);
+}
+
+export function isRemovedSample(node: TreeNode): boolean {
+  return isGone(node) && (node.rank === Rank.default || node.isSample);
 }
 
 /** From the root down to the node. */

@@ -15,6 +15,7 @@ import {
   idsOf,
   isAlive,
   isGone,
+  isRemovedSample,
   keyedMembers,
   lineOf,
   newNode,
@@ -35,12 +36,17 @@ const VERBS: readonly unknown[] = ['put', 'set', 'add', 'zero', 'move', 'remove'
 export const TOO_MUCH_WORK = 'The change takes too much work. Make it in smaller parts.';
 const TOO_DEEP = `The state nests deeper than ${MAX_VALUE_DEPTH} levels.`;
 
+/** Follows the arguments of a step that writes a default. Every release ignores it in what it applies. */
+export const SAMPLE = 'sample';
+
 export type Step = readonly [verb: string, address: string, ...rest: unknown[]];
 export type Undo = () => void;
 
 /** A step that did not take effect as its author meant it, or that destroyed what its author had not seen. */
 export interface Note {
-  readonly reason: 'gone' | 'cycle' | 'superseded' | 'duplicate-id' | 'text' | 'counter' | 'removed' | 'misplaced';
+  /** `sample`: as `superseded`, but by a sample, which the author should now replace. */
+  readonly reason:
+    'gone' | 'cycle' | 'superseded' | 'sample' | 'duplicate-id' | 'text' | 'counter' | 'removed' | 'misplaced';
   readonly address: string;
   readonly path: string;
   readonly value: unknown;
@@ -64,6 +70,7 @@ export class Tree {
   writes: Write[] = [];
   notes: Note[] = [];
   #rank: Rank = Rank.edit;
+  #isSample = false;
   #workLeft = 0;
   /** The text that the current change typed into nodes that are gone. */
   #lostText = '';
@@ -108,7 +115,8 @@ export class Tree {
   /** @throws Invalid, after which the caller undoes the change */
   step(step: unknown): void {
     need(Array.isArray(step) && VERBS.includes(step[0]), 'A step is unknown.', 'unknown-format');
-    const [verb, address, key, code, after] = step as unknown as Step;
+    const [verb, address, key, code, after, hint] = step as unknown as Step;
+    this.#isSample = hint === SAMPLE && this.#rank === Rank.adopted;
     need(typeof address === 'string', 'An address is malformed.');
     const putsRoot = verb === 'put' && key === 'state' && Array.isArray(code) && isBranch(code[0]);
     need(address !== '' || putsRoot, 'The root cannot be replaced.');
@@ -168,8 +176,7 @@ export class Tree {
     const address = addressOf(parent.address, key);
     const [old, isEdit] = [this.nodes.get(address), this.#rank === Rank.edit];
     if (old === undefined || !isAlive(old)) {
-      // Somebody has removed a sample, and not the real data that have its address.
-      if (old?.rank === Rank.default && this.#rank === Rank.adopted) this.#noteLoss('superseded', old, value);
+      if (old !== undefined && this.#rank === Rank.adopted) this.#noteSuperseded(old, value);
       if (old !== undefined && !isEdit) return;
       const node = this.#create(parent, key, value, address, lineOf(parent).length);
       this.#attach(node, parent, after);
@@ -191,7 +198,7 @@ export class Tree {
     // Among defaults the first stays, but a branch beats a leaf: version 2 may have `[]` where version 1 has `null`.
     if (this.#rank === Rank.default && !(isUntouched(old) && !old.kids && isBranch(kindOf(given)))) return;
     if (this.#rank === Rank.adopted && !(old.kids ? isUntouched(old) : old.rank === Rank.default))
-      return isSame(old, given) ? undefined : this.#noteLoss('superseded', old, given);
+      return this.#giveWay(old, given);
     need(old !== this.root, 'The root cannot be replaced.');
     if (old.ids !== undefined && typeof given === 'string' && given !== old.value) this.#noteLoss('text', old);
     const value = this.#rank === Rank.adopted && typeof given === 'number' ? given + old.added : given;
@@ -200,6 +207,16 @@ export class Tree {
     const node = this.#create(parent, old.key, value, old.address, lineOf(parent).length);
     this.#insert(node, parent, at);
     this.writes.push({ node, former: old });
+  }
+
+  #giveWay(old: TreeNode, given: unknown): void {
+    const isStart = typeof old.value === 'number' && (given === 0 ? !old.isSample : given === old.value - old.added);
+    if (!isStart && !isSame(old, given)) this.#noteSuperseded(old, given);
+  }
+
+  #noteSuperseded(old: TreeNode, given: unknown): void {
+    const isBySample = isGone(old) ? isRemovedSample(old) : old.isSample && isAlive(old);
+    this.#noteLoss(isBySample && !this.#isSample ? 'sample' : 'superseded', old, given);
   }
 
   #count(node: TreeNode, verb: string, amount: number): void {
@@ -222,12 +239,18 @@ export class Tree {
     this.#assign(node, { mayReturn: this.#rank !== Rank.edit });
     this.writes.push({ node });
     if (node.rank === Rank.edit && idOfNode(node) !== undefined) this.#dropLeaves(node);
+    else if (node.rank === Rank.adopted) this.#dropTexts(node);
   }
 
   /** Keeps a tombstone small. Its branches stay, since a concurrent move may rescue an item from them. */
   #dropLeaves(node: TreeNode): void {
     for (const kid of node.kids!) if (kid.kids === undefined) this.#register(kid.address, undefined);
     this.#assign(node, { kids: node.kids!.filter((kid) => kid.kids !== undefined) });
+  }
+
+  /** The addresses of these leaves must stay known, but no step reads their values again. */
+  #dropTexts({ kids = [] }: TreeNode): void {
+    for (const kid of kids) if (typeof kid.value === 'string') this.#assign(kid, { value: null, ids: undefined });
   }
 
   #move(node: TreeNode | undefined, parent: TreeNode | undefined, after: unknown): void {
@@ -260,6 +283,7 @@ export class Tree {
     const [node, before] = [newNode(address, key, kindOf(value), this.#rank, parent), this.nodes.get(address)];
     need(!isAlive(before), 'An address is in use.');
     if (before !== undefined && !isGone(before)) this.#detach(before); // It lay in a removed branch.
+    node.isSample = this.#isSample;
     this.#register(address, node);
     const isTaken = (kidKey: string): boolean => (this.#spend(1), isAlive(this.child(node, kidKey)));
     if (before?.kids !== undefined && !isBranch(node.kind)) this.flattened.push(address);

@@ -72,6 +72,7 @@ export class OfflineDevice {
       schedule: () => undefined,
       read: (key) => disk.values.get(key),
       write: (key, value) => void disk.values.set(key, value),
+      writeTelling: (key, value) => void disk.values.set(key, value),
     });
     if (disk.isNew) this.#log(this.replica.adopt());
     disk.isNew = false;

@@ -10,7 +10,17 @@ import { decodeTree, encodeTree } from '../../../../src/extensions/replicas/stat
 import { isGone, valueOf, type TreeNode } from '../../../../src/extensions/replicas/state/tree-node.ts';
 import { Tree } from '../../../../src/extensions/replicas/state/tree.ts';
 import { firstOrFurther } from '../../../support/nightly.ts';
-import { BOARD, card, merged, StoreDevice, type Edit, type Loose, type Options } from './store-device.ts';
+import {
+  BOARD,
+  card,
+  merged,
+  mergedApart,
+  StoreDevice,
+  withoutAliases,
+  type Edit,
+  type Loose,
+  type Options,
+} from './store-device.ts';
 
 const [SEED, RUNS] = [Number(process.env['SEED'] ?? 1), Number(process.env['RUNS'] ?? 8)];
 
@@ -58,15 +68,23 @@ function history({ below, pick }: Draw, { initial, edit, adopts, always, atEnd, 
       expect(textOf(again.value)).toBe(textOf(one.value));
       all[all.indexOf(one)] = again;
     } else {
-      for (let n = below(3); n >= 0; n -= 1) edit(one.value);
-      const wanted = textOf(one.value);
+      const told = one.events.length;
+      for (let n = below(3); n >= 0; n -= 1) {
+        edit(one.value);
+        // These join within their interval.
+        if (n > 0 && below(2) === 0) one.replica.update(true);
+      }
+      const wanted = withoutAliases(one.value);
       if (below(3) === 0) one.replica.update();
       else one.save();
-      if (options.schemas === undefined) expect(textOf(one.value)).toBe(wanted);
+      const isRefused = one.events.slice(told).some(({ reason }) => reason === 'ambiguous');
+      if (options.schemas === undefined && !isRefused) expect(withoutAliases(one.value)).toBe(wanted);
     }
     always?.(one.value);
   }
-  const value = merged(...all, new StoreDevice('newcomer', initial, options));
+  const value = mergedApart(...all, new StoreDevice('newcomer', initial, options));
+  // Devices without a past give the same aliases.
+  merged(...all.map(({ name, disk }) => new StoreDevice(`${name}2`, initial, options).take(disk.log)));
   always?.(value);
   atEnd?.(value);
 }

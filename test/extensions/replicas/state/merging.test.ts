@@ -79,9 +79,9 @@ test.each<[string, unknown, Edit[], unknown]>([
   ],
   [
     'an item with another _id is another item',
-    { a: [{ _id: 1, title: 'x' }] },
-    [(s) => (s.a = [{ _id: 2, title: 'x' }]), rename],
-    { a: [{ _id: 2, title: 'x' }] },
+    { a: [{ _id: 'p', title: 'x' }] },
+    [(s) => (s.a = [{ _id: 'q', title: 'x' }]), rename],
+    { a: [{ _id: 'q', title: 'x' }] },
   ],
   ['increments add up', { n: 5 }, [like, like, like], { n: 8 }],
   ['two resets of a counter give 0', { n: 5 }, [clear, clear], { n: 0 }],
@@ -159,15 +159,6 @@ test('a move that would make a cycle is skipped, and only its author is told', (
   const both = race([card('x', { kids: [] }), card('y', { kids: [] })], [nest(0), nest(1)]);
   expect(merged(...both)).toEqual([card('y', { kids: [card('x', { kids: [] })] })]);
   expect(both.map(({ events }) => events)).toMatchObject([[], [{ name: 'call-rejected', reason: 'cycle' }]]);
-});
-
-test.each([
-  [1, 2],
-  ['1', 1],
-])('two new items with the id %p leave %i, and both authors get duplicate-id', (id, length) => {
-  const both = race([], [(s) => s.push({ id, text: 'p' }), (s) => s.push({ id, text: 'q' })]);
-  expect(merged(...both)).toHaveLength(length);
-  for (const one of both) expect(one.told('duplicate-id')).toHaveLength(1);
 });
 
 test('a friend who does not hear Ann gets what Bob wrote beside her items, and the rest when hers come', () => {
@@ -337,16 +328,6 @@ test('wrappers that the app renumbers are known by the id that they wrap', () =>
   const listOf = (ids: string) => [...ids].map((id, position) => ({ track: { id }, position }));
   const devices = race({ a: listOf('ABCDE') }, [(s) => (s.a = listOf('ABCE')), (s) => (s.a = listOf('BCDE'))]);
   expect(merged(...devices)).toMatchObject({ a: [...'BCE'].map((id) => ({ track: { id } })) });
-});
-
-test.each([0, 3])('a record that is created twice hands back a counter that had increments: %i', (likes) => {
-  const create = (name: string, clock: number) =>
-    new StoreDevice(name, { films: {} }, { counters, clock }).edit((s) => (s.films.up = { likes: 0 }));
-  const ann = create('ann', 0).edit((s) => (s.films.up.likes += likes));
-  const bob = create('bob', 50).edit((s) => (s.films.up.likes += 1));
-  expect(merged(ann, bob)).toEqual({ films: { up: { likes: 1 } } });
-  const event = { reason: 'counter', peer: 'bob', path: 'films.up.likes', previous: likes };
-  for (const one of [ann, bob]) expect(one.told('state-replaced')).toMatchObject(likes > 0 ? [event] : []);
 });
 
 test.each([

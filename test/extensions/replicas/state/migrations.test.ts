@@ -91,42 +91,40 @@ describe('a step that fills two lists', () => {
   const starred = (cards: Loose[]): Loose[] => cards.filter(({ star }) => star);
   const cards = (): unknown[] => [card('a long id'), card('another id', { star: true })];
 
-  test.each<[string, Migration['up']]>([
+  const star = (cat: StoreDevice) => cat.edit((s) => (s.cards[0].star = true));
+
+  describe.each<[string, Migration['up']]>([
     ['the same objects', (data) => ({ top: starred(data.cards), ...data })],
     ['copies', (data) => ({ top: starred(data.cards).map((one) => ({ ...one })), ...data })],
-  ])('with %s reports each late edit that takes newer edits to the other list', async (_, up) => {
+    ['the full list first', (data) => ({ ...data, top: starred(data.cards) })],
+  ])('with %s', (_, up) => {
     const options = { migrations: [{ up }] };
-    const { ann, cat } = pair(options, cards());
-    const swapTo = (path: string) => [{ name: 'duplicate-id', reason: 'migration', path, value: { id: 'a long id' } }];
-    ann.edit((s) => (s.cards[0].likes = 7));
-    await meet(
-      ann,
-      cat.edit((s) => (s.cards[0].star = true)),
-    );
-    await meet(
-      ann,
-      cat.edit((s) => s.cards.push(card('a third id', { star: true }))),
-    );
-    expect([ann.value.top[0].likes, ann.events]).toMatchObject([7, swapTo('top.*')]);
-    ann.disk.log = [...cat.edit((s) => (s.cards[0].star = false)).disk.log];
-    const again = restart(ann, options);
-    expect([again.value.cards[0].likes, again.told('duplicate-id')]).toMatchObject([7, swapTo('cards.*')]);
+
+    test('is refused at its first start', () => {
+      expect(() => pair(options, cards())).toThrow(/`migrations.0` failed at `cards.\*` \(It puts one record into two/);
+    });
+
+    test('leaves out the late edit that first gives it a copy, so that newer edits stay, and still starts', async () => {
+      const { ann, cat } = pair(options, [card('a long id')]);
+      await meet(
+        ann.edit((s) => (s.cards[0].likes = 7)),
+        star(cat),
+      );
+      for (const { value, events } of [ann, restart(ann, options)])
+        expect([value, events]).toMatchObject([{ top: [], cards: [{ likes: 7 }] }, [{ name: 'migration-failed' }]]);
+    });
   });
 
   test.each<[string, Migration['up']]>([
-    ['the full list comes first', (data) => ({ ...data, top: starred(data.cards) })],
+    ['the second has ids', (data) => ({ top: starred(data.cards).map(({ id }) => id), ...data })],
     [
       'each record is in one',
       (data) => ({ top: starred(data.cards), cards: data.cards.filter(({ star }: Loose) => !star) }),
     ],
   ])('reports nothing if %s', async (_, up) => {
     const { ann, cat } = pair({ migrations: [{ up }] }, cards());
-    for (const star of [true, false])
-      await meet(
-        ann,
-        cat.edit((s) => (s.cards[0].star = star)),
-      );
-    expect(ann.events).toEqual([]);
+    await meet(ann, star(cat));
+    expect([ann.value.top.length, ann.events]).toEqual([2, []]);
   });
 });
 
@@ -254,16 +252,16 @@ describe('two versions', () => {
     expect(names(ann).split(',').sort()).toEqual(['B', 'real']);
   });
 
-  test.each<[string, (state: Loose) => unknown, unknown]>([
-    ['deletes', (s) => s.cards.shift(), { id: 'a', name: 'real' }],
-    ['edits', (s) => (s.cards[0].title = 'sample'), 'real'],
-    ['adds to', (s) => s.cards.push(card('c')), 'real'],
+  test.each<[string, (state: Loose) => unknown, string, object[]]>([
+    ['deleted a sample', (s) => s.cards.shift(), 'real', []],
+    ['added to its samples', (s) => s.cards.push(card('c')), 'real', []],
+    ['edited the same field', (s) => (s.cards[0].title = 'x'), 'X', [{ reason: 'superseded', value: 'real' }]],
   ])(
-    'real data go back to their author if an old device %s its samples before it has the log',
-    async (_, edit, value) => {
+    'real data stay, or go back to their author, if an old device without the log has %s',
+    async (_, edit, name, events) => {
       const ann = new StoreDevice('ann', EMPTY, { ...V1, held: { cards: [{ id: 'a', name: 'real' }] } });
       await meet(ann, new StoreDevice('cat', { cards: [card('a')] }).edit(edit));
-      expect(ann.events).toMatchObject([{ name: 'call-rejected', reason: 'superseded', value }]);
+      expect([ann.value.cards.find(({ id }: Loose) => id === 'a').name, ann.events]).toMatchObject([name, events]);
     },
   );
 

@@ -53,22 +53,20 @@ test('a change that the unfinished changes of others push out is handed back, an
 });
 
 describe('with names alone, the items of the initial state', () => {
-  test.each([
-    ['discard', [], ['initial-items']],
-    [undefined, ['private'], ['initial-items']],
-    ['share', ['private'], []],
-  ] as const)('with `existing: %s` reach a friend as %j, and emit %j', async (existing, sent, names) => {
-    const [{ world, ann, bob, run }, his, seen] = [await pairIn('among friends'), notes({}), [] as string[]];
-    const store = createStore(() => ({ cards: ['private'] }));
-    const app = await run(
-      ann,
-      withGossip(store, { state: zustandState(['cards']), hops: 1, ...(existing && { existing }) }),
-    );
-    app.events$.subscribe(({ name }) => seen.push(name));
+  async function run(existing?: 'share' | 'discard') {
+    const [{ world, ann, bob, run }, his] = [await pairIn('among friends'), notes({})];
     await run(bob, his.agent);
-    store.setState(({ cards }) => ({ cards: [...cards, 'new'] }));
+    his.store.setState({ cards: ['his'] });
+    const store = createStore(() => ({ cards: ['read from a storage'] }));
+    await run(ann, withGossip(store, { state: zustandState(['cards']), hops: 1, ...(existing && { existing }) }));
     await world.settle();
-    expect([his.now().cards, seen]).toEqual([[...sent, 'new'], names]);
+    return [store.getState().cards.toSorted(), his.now().cards.toSorted()];
+  }
+
+  test('are existing data, which a friend’s do not replace', async () => {
+    await expect(run()).rejects.toMatchObject({ field: 'existing', message: expect.stringContaining('samples') });
+    expect(await run('share')).toEqual(Array(2).fill(['his', 'read from a storage']));
+    expect(await run('discard')).toEqual([['his'], ['his']]);
   });
 
   test('are left out, except for cells without text and fixed columns', () => {

@@ -64,5 +64,17 @@ export function merged(...all: StoreDevice[]): Loose {
   return all[0]!.value;
 }
 
+/** The aliases of ids from a counter are each device's own. */
+export function withoutAliases(value: unknown): string {
+  return textOf(value).replace(/("_?id",)("\D*)?\d+"?/g, '$1"counted"');
+}
+
+/** As `merged`, for items with ids from a counter. */
+export function mergedApart(...all: StoreDevice[]): Loose {
+  exchange(...all);
+  for (const one of all) expect(withoutAliases(one.value)).toBe(withoutAliases(all[0]!.value));
+  return all[0]!.value;
+}
+
 export const card = (id: string, more?: object) => ({ id, title: id, likes: 0, ...more });
 export const BOARD = { a: [card('x'), card('y')], b: [], c: [] };

@@ -186,11 +186,11 @@ describe('history', () => {
     ann.take(bob.disk.log).take(new StoreDevice('eve', EMPTY).edit((s) => (s.n = 'invalid')).disk.log);
     const all = await ann.past.history();
     expect(all.slice(1)).toEqual([
-      { id: expect.any(String), by: 'bob', at: 2, added: 1, removed: 0, changed: 1, gone: [] },
+      { id: expect.any(String), by: 'bob', at: 3, added: 1, removed: 0, changed: 1, gone: [] },
       {
         id: expect.any(String),
         by: 'bob',
-        at: 3,
+        at: 4,
         added: 0,
         removed: 2,
         changed: 0,
