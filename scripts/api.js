@@ -6,26 +6,26 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const FILES = [
+const OF_DOCS = 'A declaration or a docstring in `src` has changed.';
+/** Each maker exports `files`: the text for each path. */
+const MAKERS = [
+  { maker: './api/tables.js', advice: OF_DOCS },
+  { maker: './api/reference-page.js', advice: OF_DOCS },
   {
-    path: 'docs/api.md',
-    maker: './api/reference-page.js',
-    advice: 'A declaration or a docstring in `src` has changed.',
-  },
-  {
-    path: 'config/hearsay.api.md',
     maker: './api/report.js',
     advice: 'The public API has changed. scripts/api/README.md says which changes are breaks.',
   },
 ];
 
-for (const { path, maker, advice } of FILES) {
-  const { text } = await import(maker);
-  if (!process.argv.includes('--check')) writeFileSync(join(ROOT, path), text);
-  else if (text !== readFileSync(join(ROOT, path), 'utf8')) {
-    const options = { cwd: ROOT, input: text, stdio: ['pipe', 'inherit', 'inherit'] };
-    spawnSync('git', ['--no-pager', 'diff', '--no-index', '--', path, '-'], options);
-    console.error(`${advice} If you mean the change, renew ${path}: npm run api`);
-    process.exitCode = 1;
+for (const { maker, advice } of MAKERS) {
+  const { files } = await import(maker);
+  for (const [path, text] of files) {
+    if (!process.argv.includes('--check')) writeFileSync(join(ROOT, path), text);
+    else if (text !== readFileSync(join(ROOT, path), 'utf8')) {
+      const options = { cwd: ROOT, input: text, stdio: ['pipe', 'inherit', 'inherit'] };
+      spawnSync('git', ['--no-pager', 'diff', '--no-index', '--', path, '-'], options);
+      console.error(`${advice} If you mean the change, renew ${path}: npm run api`);
+      process.exitCode = 1;
+    }
   }
 }

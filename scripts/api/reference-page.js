@@ -1,34 +1,41 @@
-// Makes docs/api.md from the declarations and docstrings in `src`.
-import { join } from 'node:path';
+// Makes docs/api.md, and the api.md of each extension, from the declarations and docstrings in `src`.
+import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { EXTENSIONS, fromPage, markdownOf, ownersOf } from './markdown.js';
+import { additions } from './tables.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const ENTRY_POINTS = ['src/index.ts', 'src/integrations/share/index.ts'].map((path) => join(ROOT, path));
 
-/** The exported types on the page, under their headings. Those of the core come first. */
-const SECTIONS = {
-  'Nodes and friends': ['HearsayNode', 'PalsHandle', 'Friend', 'SeenHandle', 'SeenEntry', 'Logger'],
-  'Running apps': ['GossipApp', 'App', 'GossipStatus', 'AgentEvent', 'Explanation', 'PeerExplanation'],
-  'Handlers and agents': ['Sender', 'EventPort', 'ItemAudience', 'Agent', 'Bowl', 'Marks'],
-  Rooms: ['RoomCalls', 'Members', 'Member'],
-  Tabs: ['TabNode', 'TabApp', 'TabGossipApp'],
-  Topics: ['Topic'],
-  Errors: ['HearsayError'],
-  'Items and replies (beta)': ['ItemsApp', 'Item', 'Reply'],
-  'Stores and classes (beta)': ['ObjectApp', 'AppStatus', 'StateHistory', 'StateAccess', 'Migration'],
-  'Devices and backups (beta)': ['Me'],
-  'Groups (beta)': ['Group', 'Message', 'Person', 'GroupEvent'],
-  'Shared pages (beta)': ['SharedPage'],
+const CORE = '';
+/** The exported types on each page, under their headings: that of the core, and those of the extensions' folders. */
+const PAGES = {
+  [CORE]: {
+    'Nodes and friends': ['HearsayNode', 'PalsHandle', 'Friend', 'SeenHandle', 'SeenEntry', 'Logger'],
+    'Running apps': ['GossipApp', 'App', 'GossipStatus', 'AgentEvent', 'Explanation', 'PeerExplanation'],
+    'Handlers and agents': ['Sender', 'EventPort', 'ItemAudience', 'Agent', 'Bowl', 'Marks'],
+    Rooms: ['RoomCalls', 'Members', 'Member'],
+    Tabs: ['TabNode', 'TabApp', 'TabGossipApp'],
+    Topics: ['Topic'],
+    Errors: ['HearsayError'],
+  },
+  items: { Types: ['ItemsApp', 'Item', 'Reply'] },
+  stores: { Types: ['StateHistory', 'StateAccess', 'Migration'] },
+  classes: { Types: ['ObjectApp', 'AppStatus'] },
+  devices: { Types: ['Me'] },
+  groups: { Types: ['Group', 'Message', 'Person', 'GroupEvent'] },
+  share: { Types: ['SharedPage'] },
 };
-const NAMES = Object.values(SECTIONS).flat();
+const namesOn = (folder) => Object.values(PAGES[folder] ?? {}).flat();
+const NAMES = Object.keys(PAGES).flatMap(namesOn);
+const folderOf = (name) => Object.keys(PAGES).find((folder) => namesOn(folder).includes(name));
+const pathOf = (folder) => (folder === CORE ? 'docs/api.md' : `docs/extensions/${folder}/api.md`);
 /** The types of the core that a listed type extends, and whose members other types have, too. */
 const HOMES = { CoreApp: 'GossipApp' };
-const INTRO = `# API reference
-
-<!-- Generated from the docstrings in src. Edit those, and run: npm run api -->
-
-This page has the methods and fields of the objects that the manual uses. The options of \`createNode\` are in [Nodes](reference/node.md), and those of \`withGossip\` in [Gossip](reference/gossip.md). For every other export, use your editor's "Go to Definition", or [the site](README.md#the-api-reference). Types and members that are marked **Beta** belong to [an extension](../README.md#core-and-extensions).`;
+const GENERATED = '<!-- Generated from the docstrings in src. Edit those, and run: npm run api -->';
+const INTRO = `This page has the methods and fields of the objects that the manual uses. The options of \`createNode\` are in [Nodes](reference/node.md), and those of \`withGossip\` in [Gossip](reference/gossip.md). For every other export, use your editor's "Go to Definition", or [the site](README.md#the-api-reference).`;
+const BETA = '> **Beta.** This page describes an [extension](/README.md#core-and-extensions).';
 const TAGS = { returns: 'Returns', throws: 'Throws', defaultValue: 'Default:', deprecated: '**Deprecated.**' };
 
 const { config } = ts.readConfigFile(join(ROOT, 'tsconfig.json'), ts.sys.readFile);
@@ -46,29 +53,23 @@ function symbolOf(name) {
   return symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
 }
 
-const linkTo = (name) => `[\`${name}\`](#${name.toLowerCase()})`;
+const linkTo = (name) => `[\`${name}\`](/${pathOf(folderOf(name))}#${name.toLowerCase()})`;
 const hasTag = (node, name) => ts.getJSDocTags(node).some(({ tagName }) => tagName.text === name);
 const isInternal = (node) => hasTag(node, 'internal');
 const isPublic = (node) => !node.getSourceFile().isDeclarationFile && !isInternal(node);
 
-/** Joins the lines of each paragraph and each item of a list, and turns `{@link}` into Markdown. */
-function markdownOf(comment) {
-  return (ts.getTextOfJSDocComment(comment) ?? '')
-    .replace(
-      /\{@link ([^\s}]+)\s*([^}]*)\}/g,
-      (_, name, label) => label || (NAMES.includes(name) ? linkTo(name) : `\`${name}\``),
-    )
-    .replace(/\bdocs\/([\w/-]+\.md[#\w-]*)/g, '[$1]($1)')
-    .split(/(```[^]*?```)/)
-    .map((part, at) =>
-      at % 2 === 1 ? part.replace(/^```\w*/, '```text') : part.replace(/(?<=\S)\n *(?=[^\s-]|-\S)/g, ' '),
-    )
-    .join('')
-    .trim();
+/** @param node has the docstring or the tag */
+function textOf(node) {
+  const text = (ts.getTextOfJSDocComment(node.comment) ?? '').replace(
+    /\{@link ([^\s}]+)\s*([^}]*)\}/g,
+    (_, name, label) => label || (NAMES.includes(name) ? linkTo(name) : `\`${name}\``),
+  );
+  return markdownOf(text, relative(ROOT, node.getSourceFile().fileName).replaceAll(sep, '/'));
 }
 
-function tagOf({ tagName, name, comment }) {
-  const text = markdownOf(comment);
+function tagOf(tag) {
+  const { tagName, name } = tag;
+  const text = textOf(tag);
   if (tagName.text === 'param') return [`- \`${name.getText()}\`: ${text}`];
   return tagName.text in TAGS ? [`- ${TAGS[tagName.text]} ${text}`] : [];
 }
@@ -92,9 +93,9 @@ function nestedFieldsOf(node) {
 
 /** @returns the paragraphs of a declaration's docstring */
 function docstringOf(node, moreItems = []) {
-  const { comment, tags = [] } = node.jsDoc?.at(-1) ?? {};
-  const beta = hasTag(node, 'beta') ? '**Beta.** ' : '';
-  return [beta + markdownOf(comment), [...moreItems, ...tags.flatMap(tagOf)].join('\n')].filter((text) => text !== '');
+  const docstring = node.jsDoc?.at(-1);
+  const items = [...moreItems, ...(docstring?.tags ?? []).flatMap(tagOf)];
+  return [docstring === undefined ? '' : textOf(docstring), items.join('\n')].filter((text) => text !== '');
 }
 
 /** A member of a class, as an interface would declare it: without modifiers, a body or an initial value. */
@@ -134,32 +135,88 @@ function homeOf(member, typeName) {
   return firstHomes.get(key);
 }
 
+/** For each extension's folder, what it adds to the types of the core: members, and paragraphs on the core's own. */
+const added = new Map();
+
+/**
+ * Hands the extensions' share of a docstring in a type of the core to their pages.
+ * @param signature of a member that only an extension has, whose first paragraph names it
+ * @returns the paragraphs of the core
+ */
+function withoutExtensions(heading, paragraphs, signature) {
+  const parts = paragraphs.flatMap((text) => text.split('\n\n')).map(ownersOf);
+  if (signature !== undefined && !(parts[0]?.folders.length > 0))
+    throw new Error(`Begin the docstring of ${heading} with its extension, as in "Stores: ".`);
+  const foldersOf = ({ folders }) => (signature !== undefined && folders.length === 0 ? parts[0].folders : folders);
+  for (const folder of new Set(parts.flatMap(foldersOf))) {
+    const own = parts.filter((part) => foldersOf(part).includes(folder)).map(({ text }) => text);
+    added.set(folder, [
+      ...(added.get(folder) ?? []),
+      `### ${heading}`,
+      ...(signature === undefined ? [] : [signature]),
+      ...own,
+    ]);
+  }
+  return parts.filter((part) => foldersOf(part).length === 0).map(({ text }) => text);
+}
+
 function sectionOf(name) {
   const symbol = symbols.get(name);
+  const isOfCore = folderOf(name) === CORE;
   const members = checker
     .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))
     .filter((member) => !/^(#|__[#@])/.test(member.name) && member.declarations?.some(isPublic));
-  const membersAt = (home) => members.filter((member) => homeOf(member, name) === home);
-  const inherited = NAMES.filter((home) => home !== name && membersAt(home).length > 0).map((home) => {
-    const names = membersAt(home).map((member) => `\`${member.name}\``);
-    return `As in ${linkTo(home)}: ${names.join(', ')}.`;
-  });
   const isBeta = (member) => member.declarations.every((one) => hasTag(one, 'beta'));
-  const own = membersAt(name)
-    .toSorted((a, b) => isBeta(a) - isBeta(b))
-    .flatMap((member) => [
-      `#### ${name}.${member.name}`,
-      ...member.declarations
-        .filter(isPublic)
-        .flatMap((one) => [signatureOf(one, member), ...docstringOf(one, nestedFieldsOf(one))]),
-    ]);
-  return [`### \`${name}\``, ...symbol.declarations.flatMap((one) => docstringOf(one)), ...inherited, ...own];
+  const membersAt = (home) => members.filter((member) => homeOf(member, name) === home);
+  const inherited = NAMES.filter((home) => home !== name && membersAt(home).length > 0).flatMap((home) => {
+    const names = membersAt(home).flatMap((member) => (isOfCore && isBeta(member) ? [] : `\`${member.name}\``));
+    const text = `As in ${linkTo(home)}: ${names.join(', ')}.`;
+    if (!isOfCore || folderOf(home) === CORE) return text;
+    added.set(folderOf(home), [...(added.get(folderOf(home)) ?? []), `### ${name}`, text]);
+    return [];
+  });
+  const own = membersAt(name).flatMap((member) => {
+    const heading = `${name}.${member.name}`;
+    const paragraphs = member.declarations.filter(isPublic).flatMap((one) => {
+      const signature = signatureOf(one, member);
+      const docstring = docstringOf(one, nestedFieldsOf(one));
+      if (!isOfCore) return [signature, ...docstring];
+      if (hasTag(one, 'beta')) return withoutExtensions(heading, docstring, signature);
+      return [signature, ...withoutExtensions(heading, docstring)];
+    });
+    return paragraphs.length === 0 ? [] : [`#### ${heading}`, ...paragraphs];
+  });
+  const docstring = symbol.declarations.flatMap((one) => docstringOf(one));
+  return [`### \`${name}\``, ...(isOfCore ? withoutExtensions(name, docstring) : docstring), ...inherited, ...own];
 }
 
-const sections = Object.entries(SECTIONS);
-const contents = sections.map(([heading, names]) => `| ${heading} | ${names.map(linkTo).join(', ')} |`);
-export const text = `${[
-  INTRO,
-  ['| subject | types |', '|---|---|', ...contents].join('\n'),
-  ...sections.flatMap(([heading, names]) => [`## ${heading}`, ...names.flatMap(sectionOf)]),
-].join('\n\n')}\n`;
+const typesOn = (folder) =>
+  Object.entries(PAGES[folder] ?? {}).flatMap(([heading, names]) => [`## ${heading}`, ...names.flatMap(sectionOf)]);
+const under = (heading, paragraphs = []) => (paragraphs.length === 0 ? [] : [`## ${heading}`, ...paragraphs]);
+const fileOf = (folder, paragraphs) => [pathOf(folder), fromPage(pathOf(folder), `${paragraphs.join('\n\n')}\n`)];
+
+const contents = Object.entries(PAGES[CORE]).map(
+  ([heading, names]) => `| ${heading} | ${names.map(linkTo).join(', ')} |`,
+);
+const extensions = Object.entries(EXTENSIONS).map(([name, folder]) => [name.toLowerCase(), folder]);
+export const files = new Map([
+  // The core comes first, since its types fill `added`.
+  fileOf(CORE, [
+    '# API reference',
+    GENERATED,
+    INTRO,
+    ['| subject | types |', '|---|---|', ...contents].join('\n'),
+    ...typesOn(CORE),
+    `Extensions: see the API of ${extensions.map(([name, folder]) => `[${name}](/${pathOf(folder)})`).join(', ')}.`,
+  ]),
+  ...extensions.map(([name, folder]) =>
+    fileOf(folder, [
+      `# API of ${name}`,
+      BETA,
+      GENERATED,
+      ...typesOn(folder),
+      ...under("Options, reports and codes in the core's tables", additions.get(folder)),
+      ...under("Members and rules in the core's types", added.get(folder)),
+    ]),
+  ),
+]);

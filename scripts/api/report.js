@@ -95,4 +95,4 @@ function report() {
   }
 }
 
-export const text = report();
+export const files = new Map([['config/hearsay.api.md', report()]]);

@@ -9,41 +9,45 @@ import type { OpenKeeperOptions } from '../extensions/keepers/server/open/option
  */
 export interface NodeOptions extends GossipNodeOptions {
   /**
-   * Makes this node a device of the person who made the link with `node.me.link()`: with the same groups, friends and
-   * name. `createNode` resolves once everything is here, or after 5 s. You can leave it in the code: a device that is
-   * linked already ignores it.
+   * Devices: A link from [`me.link`](../../docs/extensions/devices/reference.md#me), which makes this node one more
+   * device of that user, whose name replaces `name`. After the confirmation, `createNode` waits up to 5 s for the
+   * friends and the list of groups, and up to 5 s more for their history. At later starts the same link has no effect.
    * @beta
    */
   readonly link?: string;
-  /**
-   * Called while the option `link` adds this node to a person's devices, with six digits to show to the user. The
-   * existing device shows the same digits when it asks its user to confirm the new one.
-   * @beta
-   */
+  /** Devices: With `link`: gets the six digits that the other device asks its user about. @beta */
   readonly showCode?: (code: string) => void;
   /**
-   * Whether to be a keeper: to store and forward up to 32 MiB of encrypted messages for your pals' groups, whose
-   * members then need not be online together. @defaultValue true, but false in browsers
+   * Groups: Whether the node is a [keeper](../../docs/extensions/glossary.md#keeper) for its friends' groups, whose
+   * members then need not be online together. It stores up to 32 MiB.
+   * @defaultValue `true`, in a browser `false`
    * @beta
    */
   readonly storeForFriends?: boolean;
-  /** Makes this node a keeper for all peers, with a quota for each, as `hearsay relay --store` does. @beta */
+  /**
+   * Outboxes and groups: [`OpenKeeperOptions`](../../docs/extensions/groups/keepers.md#openkeeperoptions). The node is
+   * a keeper for every peer that names it in `keepers`. Its friends get the same quota as others.
+   * @beta
+   */
   readonly storeForAnybody?: OpenKeeperOptions;
   /**
-   * Up to four addresses of keepers that store for anybody, such as `hearsay relay --store`. The node's groups leave
-   * their encrypted changes there, so members need not be online together. The addresses also count as `bootstrap`.
+   * Outboxes and groups: Up to four addresses of [keepers that store for
+   * anybody](../../docs/extensions/groups/keepers.md#a-keeper-for-all-users-of-an-app), such as `wss://relay.example`.
+   * All groups of the node use them, ahead of friends. The addresses also count as `bootstrap`. Such a keeper becomes
+   * no pal, and other members are not told of it.
    * @beta
    */
   readonly keepers?: readonly string[];
   /**
-   * Whether apps among friends also leave their messages at the `keepers`, so that friends need not be online together.
-   * Those relays then learn who your friends are. Turning it off erases the outbox. @defaultValue false
+   * Outboxes: Apps among friends [leave their messages at the `keepers`](../../docs/extensions/outboxes/README.md),
+   * which then learn who your friends are. A custom `identity` object is refused. Turning it off erases the outbox.
+   * @defaultValue `false`
    * @beta
    */
   readonly outbox?: boolean;
   /**
-   * Restores a backup, and makes this node a new device of the person who saved it. At subsequent starts the option has
-   * no effect. See `node.me.backup`.
+   * Devices: A [`Backup`](../../docs/extensions/devices/reference.md#backup), which makes this node a new device of its
+   * owner. At later starts the same backup has no effect.
    * @beta
    */
   readonly backup?: Backup;

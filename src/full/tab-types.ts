@@ -24,21 +24,29 @@ import type { TabNotifications } from '../extensions/tabs/notifications/notifica
  */
 export interface TabNode extends Pick<CoreTabNode, 'id' | 'pals' | 'people$' | 'erase'> {
   /**
-   * Runs an app from `withGossip` with `events`, `marks`, `state` or `inPlace`, and returns at once. If this tab
-   * already runs an app with that name in that group, or one that wraps the same object, it closes that app.
+   * Runs an app from `withGossip` with `events` or `marks`, and returns at once. If this tab already runs an app with
+   * that name, or one that wraps the same object, it closes that app.
+   *
+   * Stores and classes: It also runs an app with `state` or `inPlace`.
+   *
+   * Groups: An app replaces one of its name only in the same group.
    * @throws HearsayError `HEARSAY_BAD_CONFIG`, also for any other agent
    */
   run<A extends Agent>(name: string, agent: A, options?: TabRunOptions): TabAppOf<A>;
-  /** `node.me.remove`, which keeps its place among the apps' messages as the calls of {@link pals} do. @beta */
+  /**
+   * Devices: `node.me.remove`, which keeps its place among the apps' messages as the calls of {@link pals} do.
+   * @beta
+   */
   readonly me: Pick<Me, 'remove'>;
-  /** Web Push for this browser profile. @beta */
+  /** Outboxes: Web Push for this browser profile. @beta */
   readonly notifications: TabNotifications;
   /**
    * Moves the node to this tab, starts the tab's apps, and resolves with the result of `work`. Do not keep the node: it
-   * closes at the next hand-over, with its groups and your subscriptions to them. `work` may wait for an inviter
-   * (docs/reference/tabs.md#invites-across-a-hand-over).
-   * @throws HearsayError `HEARSAY_LOCKED` if another tab keeps the node for 20 s, `HEARSAY_TIMEOUT` if the node has not
-   *   opened after 120 s, `HEARSAY_NOT_SUPPORTED` outside a page, and the errors of `createNode`
+   * closes at the next hand-over. `work` may wait for an inviter (docs/reference/tabs.md#invites-across-a-hand-over).
+   *
+   * Groups: The node's groups close with it, and so do your subscriptions to them.
+   * @throws HearsayError `HEARSAY_LOCKED` if another tab keeps the node for 20 s, `HEARSAY_TIMEOUT` if the node has
+   *   not opened after 120 s, `HEARSAY_NOT_SUPPORTED` outside a page, and the errors of `createNode`
    * @example const link = await tab.use((node) => node.pals.invite());
    */
   use<T>(work: (node: LentNode<HearsayNode> & LentMe) => T | PromiseLike<T>): Promise<T>;
@@ -46,7 +54,11 @@ export interface TabNode extends Pick<CoreTabNode, 'id' | 'pals' | 'people$' | '
 
 /** The options of {@link TabNode.run}. @category Basics */
 export interface TabRunOptions extends CoreTabRunOptions {
-  /** The name of the group in which the app runs, as for `node.group`. `undefined` is refused. @beta */
+  /**
+   * Groups: The name of the [group](../../docs/extensions/groups/README.md#running-an-app-in-a-group) in which the app
+   * runs, as for `node.group`. `undefined` is refused.
+   * @beta
+   */
   readonly in?: string;
 }
 
@@ -65,10 +77,12 @@ export interface TabApp extends CoreTabApp<TabStatus> {
 type Mirrored = keyof ItemsApp | 'publish' | 'poke' | 'configure' | 'config$' | 'received$';
 
 /**
- * An app with `events` or `marks` in one tab. Every tab has its items, replies, config and status. Its handlers,
- * `received$` and `ended$` get each message in one tab: the one with the node. Only `use` moves the node to this tab.
- * It has the members of {@link ItemsApp}, and `publish`, `poke`, `configure`, `config$` and `received$` of
- * {@link GossipApp}, and with `events` its {@link RoomCalls}.
+ * An app with `events` or `marks` in one tab. Every tab has its config and status. Its handlers and `received$` get
+ * each message in one tab: the one with the node. Only `use` moves the node to this tab. It has `publish`, `poke`,
+ * `configure`, `config$` and `received$` of {@link GossipApp}, and with `events` its {@link RoomCalls}.
+ *
+ * Items: Every tab has its items and replies, and the members of {@link ItemsApp}. `ended$` emits only in the tab with
+ * the node.
  * @category Basics
  */
 export type TabGossipApp<Running extends Record<Mirrored, unknown> = GossipApp> = Pick<

@@ -23,10 +23,7 @@ export type Schedule = (run: () => void) => void;
 
 /** How a {@link MemoryNetwork} behaves. @category Networks */
 export interface MemoryNetworkOptions {
-  /**
-   * Decides when each message is delivered, and when a node learns of a new or a closed connection.
-   * @defaultValue `setImmediate`
-   */
+  /** Decides when each message, each new connection and each loss arrives. @defaultValue `setImmediate` */
   readonly schedule?: Schedule;
 }
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { readPages, spansIn, type Page } from '../support/markdown.ts';
+import { parsePage, readPages, spansIn, type Page } from '../support/markdown.ts';
 import { CORE, opensAsBeta, partOfExport, partOfPath, PARTS } from '../support/parts.ts';
 import { publicExports } from '../support/public-api.ts';
 import { ROOT } from '../support/sources.ts';
@@ -84,14 +84,62 @@ describe('the pages', () => {
   });
 });
 
+const api = publicExports().map((one) => ({ ...one, part: partOfExport(one.name, one.path) }));
+const membersOf = (exports: typeof api) =>
+  exports.flatMap(({ name: type, isBeta, members }) =>
+    [...members]
+      .filter(([, { isInherited, isDeprecated }]) => !isInherited && !isDeprecated)
+      .map(([name, member]) => ({ type, name, isBeta: isBeta || member.isBeta })),
+  );
+
+describe('a page of the core', () => {
+  /** The words of the extensions. Some have a second sense, in which they do not count. */
+  const WORDS =
+    /\b(beta|outbox(es)?|mailbox(es)?|keepers?|backups?|items?|linked devices?|stores? (and|or) (a )?class(es)?|(?<!Unix )groups?(?! (commit|by|the)\b)|Yjs|Zustand|Redux|Pinia|MQTT)\b/gi;
+  const COMMAND = /^hearsay (?!relay\b)[a-z]+/;
+  const wordsOfCore = api
+    .flatMap(({ isBeta, members }) => (isBeta ? [] : [...members]))
+    .flatMap(([name, { isBeta, words }]) => (isBeta ? [] : [name, ...words]));
+  // A plain word, such as `link`, can also name a parameter of the core.
+  const names = new Set(
+    [
+      ...api.flatMap(({ name, isBeta }) => (isBeta ? name : [])),
+      ...extensions.flatMap(({ switches }) => switches),
+    ].filter((name) => !wordsOfCore.includes(name) && (/[^a-z]/.test(name) || name.match(WORDS) !== null)),
+  );
+
+  /** The links to extensions, their words and their API, apart from the closing paragraph and the list of defaults. */
+  function mentionsIn({ path, prose }: Page): string[] {
+    const text = prose
+      .replace(/\nExtensions: .*\n(\nNext: .*\n)?$/, '')
+      .replace(/^## What a node does for others\n[^]*?(?=^## )/m, '')
+      .replace(/<!--.*?-->/g, '');
+    const isBetaPage = (target: string): boolean =>
+      target.startsWith('docs/extensions/') || pages.some((page) => page.path === target && opensAsBeta(page));
+    return [
+      ...targetsIn(text, path).filter(isBetaPage),
+      ...(text.replace(/\]\([^)]*\)|`[^`]*`/g, '').match(WORDS) ?? []),
+      ...spansIn(text).filter((span) => names.has(span) || COMMAND.test(span)),
+    ];
+  }
+
+  test.each([
+    ['Use [this](extensions/items/README.md).\n\nMore.\n', ['docs/extensions/items/README.md']],
+    ['A group has a keeper, with `outbox` or `hearsay up`.\n', ['group', 'keeper', 'outbox', 'hearsay up']],
+    ['Extensions: see groups.\n\nMore.\n', ['groups']],
+    ['Group the lines, for `hearsay relay`.\n\nExtensions: see [groups](extensions/groups/README.md).\n', []],
+  ])('the check of %j finds %j', (text, mentions) => {
+    expect(mentionsIn(parsePage('docs/x.md', text))).toEqual(mentions);
+  });
+
+  test('names an extension only in its closing paragraph', () => {
+    const core = pages.filter(({ path }) => /^(SECURITY\.md|docs\/(?!README|protocol\/|extensions\/))/.test(path));
+    expect(core.length).toBeGreaterThan(30);
+    expect(core.flatMap((page) => mentionsIn(page).map((mention) => `${page.path}: ${mention}`))).toEqual([]);
+  });
+});
+
 describe('the API', () => {
-  const api = publicExports().map((one) => ({ ...one, part: partOfExport(one.name, one.path) }));
-  const membersOf = (exports: typeof api) =>
-    exports.flatMap(({ name: type, isBeta, members }) =>
-      [...members]
-        .filter(([, { isInherited, isDeprecated }]) => !isInherited && !isDeprecated)
-        .map(([name, member]) => ({ type, name, isBeta: isBeta || member.isBeta })),
-    );
   const optionTypes = api.filter(({ name }) => /(Options|Rules)$|^RuledMark$/.test(name));
 
   test('each export belongs to a part', () => {

@@ -49,23 +49,32 @@ export interface WaitingJoin {
 /** Options of `node.group`. @beta */
 export interface OpenOptions<T = unknown> extends GroupOptions<T> {
   /**
-   * With `false`, only an existing group opens, and none is created. Use it when the user may just have left the group,
-   * for example in another browser tab.
-   * @defaultValue true
+   * With `false`, the call fails with `HEARSAY_NOT_A_MEMBER` if there is no such group. Use it when the user may just
+   * have left the group, for example in another browser tab.
+   * @defaultValue `true`
    */
   readonly create?: boolean;
 }
 
 /** Options of `node.accept`. @beta */
 export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
-  /** The local name for the group. @defaultValue the inviter's name for it */
+  /**
+   * The group's local name. If this device has the group already, it keeps its name.
+   * @defaultValue the inviter's name for the group
+   */
   readonly as?: string;
   /**
-   * Copies what you wrote alone in your group `as` into the joined one, whose members can then read it.
-   * @defaultValue false
+   * With `true`, what you wrote alone in your group `as` comes along, and the members can read it. Of an edited message
+   * only the last version does, and the files of earlier versions are deleted. It needs `as`, or the inviter would
+   * choose the group.
+   * @defaultValue `false`
    */
   readonly bring?: boolean;
-  /** Waits for an inviter who is away, as `pals.redeem` does with this option. @defaultValue false */
+  /**
+   * With `true`, the call [waits for an inviter who is away](../../../docs/reference/node.md#waiting-for-an-inviter),
+   * also across restarts.
+   * @defaultValue `false`
+   */
   readonly wait?: boolean;
   /** @internal Refuses a reader's personal link if the group `as` has content, which a reader could not send. */
   readonly mustSend?: boolean;

@@ -6,7 +6,8 @@ import type { StatusSource } from '../status/app-status.ts';
 export interface RunOptions {
   /**
    * Runs an app from `withGossip` among the members of this group, and nobody else. `hops`, `hear` and `tell` do not
-   * apply there. `undefined` is refused, so that a missing group never shares the app with all friends.
+   * apply there. `undefined` fails with `HEARSAY_BAD_CONFIG`, so that a missing group never shares the app with all
+   * friends. So does any other option.
    */
   readonly in?: Pick<Group, 'name' | 'leave' | 'people'>;
 }

@@ -7,15 +7,16 @@ import type { NotKeptReason } from '../groups/group-types.ts';
 /** The status of any app under `withGossip`. @category Basics */
 export interface GossipStatus extends CoreStatus {
   /**
-   * Present while the app's group or the outbox needs the node's `keepers`, and none of them serves it. For a group,
-   * that includes the moment after a start. A group that needs no keeper, such as a private one, never has the flag.
+   * Outboxes and groups: Present while the app's group or the outbox needs the node's `keepers`, and none of them
+   * serves it. For a group, that includes the moment after a start. A group that needs no keeper, such as a private
+   * one, never has the flag.
    * @beta
    */
   readonly isKeeperAway?: true;
   /**
-   * With an outbox: present while closing would delay something, or cut the app's events short. The app then has events
-   * to handle, or the outbox is dialling, reading, or has something to write, such as an invite, a forward or a
-   * take-back. Gathered forwards (docs/protocol/outboxes.md#gathering) count neither here nor as `unconfirmed`.
+   * Outboxes: Present while closing would delay something, or cut the app's events short. The app then has events to
+   * handle, or the outbox is dialling, reading, or has something to write, such as an invite, a forward or a take-back.
+   * Gathered forwards (docs/protocol/outboxes.md#gathering) count neither here nor as `unconfirmed`.
    *
    * The flag can last while `isKeeperAway` or `isKeeperFull`, and while the device's messages leave out all friends as
    * `unanswered`. A slow relay counts only if it is the only one, or the only one at which some friend reads.
@@ -23,52 +24,52 @@ export interface GossipStatus extends CoreStatus {
    */
   readonly isSyncing?: true;
   /**
-   * No connected relay has room for the outbox, so new messages wait. In a group: a keeper has no room for its history,
-   * which members who only read see, too.
+   * Outboxes and groups: No connected relay has room for the outbox, so new messages wait. In a group: a keeper has no
+   * room for its history, which members who only read see, too.
    * @beta
    */
   readonly isKeeperFull?: true;
   /**
-   * Present while the group or the outbox has used 80 % of its quota at a keeper, and that keeper is not full yet.
+   * Outboxes and groups: Present while the group or the outbox has used 80 % of its quota at a keeper, and that keeper
+   * is not full yet.
    * @beta
    */
   readonly isKeeperNearlyFull?: true;
   /**
-   * A friend's initial sync exceeds its outbox, and the rest comes when both are online. Or you have added more devices
-   * than are served while they are offline (docs/reference/limits.md): drop some, since those beyond the limit can miss
-   * messages.
+   * Outboxes: A friend's initial sync exceeds its outbox, and the rest comes when both are online. Or you have added
+   * more devices than are served while they are offline (docs/reference/limits.md): drop some, since those beyond the
+   * limit can miss messages.
    * @beta
    */
   readonly needsMeeting?: true;
   /**
-   * Present while the relay lacks the content of a large message that a friend's outbox lists: the number of messages
-   * that wait, including that one. Closing is safe. `app.explain()` names the friend.
+   * Outboxes: Present while the relay lacks the content of a large message that a friend's outbox lists: the number of
+   * messages that wait, including that one. Closing is safe. `app.explain()` names the friend.
    * @beta
    */
   readonly heldUp?: number;
   /**
-   * On a restored device: the number of devices of the friends who have yet to add this one, if any. They get its
-   * messages at their next visit, unless they have lost those devices, too. After a restore from an earlier release's
-   * backup, with `outbox` and `tell: 'mutuals'`, they miss its plain messages until then: see
-   * RELEASES.md#data-from-earlier-releases. A linked device also has it if the user's device
-   * list is too long for friends to verify. Any later device also counts the
-   * former friends who never knew it, while a withdrawal, an edit or a reply waits for them. `unconfirmed` leaves those
-   * out.
+   * Devices: On a restored device, the number of devices of the friends who have yet to add this one, if any. They get
+   * its messages at their next visit, unless they have lost those devices, too. After a restore from an earlier
+   * release's backup, with `outbox` and `tell: 'mutuals'`, they miss its plain messages until then: see
+   * RELEASES.md#data-from-earlier-releases. A linked device also has it if the user's device list is too long for
+   * friends to verify. Any later device also counts the former friends who never knew it, while a withdrawal, an edit
+   * or a reply waits for them. `unconfirmed` leaves those out.
    * @beta
    */
   readonly unanswered?: number;
-  /** With `unanswered`: those friends, each by its `person` in `pals.people()`. @beta */
+  /** Devices: With `unanswered`, those friends, each by its `person` in `pals.people()`. @beta */
   readonly unansweredBy?: readonly PeerId[];
   /**
-   * Present once the app has emitted `outdated` since its start: this device has changes that only a newer version can
-   * read. Ask the user to update. `isCaughtUp` is then `false`.
+   * Stores, classes and items: Present once the app has emitted `outdated` since its start: this device has changes
+   * that only a newer version can read. Ask the user to update. `isCaughtUp` is then `false`.
    * @beta
    */
   readonly isOutdated?: true;
   /**
-   * In a group: present while this device is out of it, because it or its user was removed. Changes are refused.
-   * Among friends: present once this device has learnt that its user has removed it, until it is linked again or a
-   * friend adds it anew. `publish`, `withdraw` and `reply` then reject.
+   * Devices: In a group: present while this device is out of it, because it or its user was removed. Changes are
+   * refused. Among friends: present once this device has learnt that its user has removed it, until it is linked again
+   * or a friend adds it anew. `publish`, `withdraw` and `reply` then reject.
    * @beta
    */
   readonly isRemoved?: true;

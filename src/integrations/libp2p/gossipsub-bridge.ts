@@ -17,14 +17,19 @@ import { messagesOf } from './gossipsub-subscriptions.ts';
 
 /** Options of {@link bridgeGossipsub}. @beta */
 export interface GossipsubBridgeOptions {
-  /** The name of the gossipsub topic. @defaultValue the name of the hearsay topic */
+  /** The gossipsub topic. @defaultValue the name of the hearsay topic */
   readonly name?: string;
-  /** A message crosses, in either direction, only if this returns a truthy value. @defaultValue all messages do */
+  /**
+   * A message crosses, in either direction, only if this returns a truthy value. It must be synchronous.
+   * @defaultValue all messages cross
+   */
   readonly filter?: (bytes: Uint8Array) => boolean;
   /**
-   * How long to wait for another bridge to publish a message first, in ms. By default, gossipsub treats equal bytes
-   * from two authors as two messages. All bridges but one then need this delay, or each publishes its own copy.
-   * @defaultValue 0
+   * How long a message waits before it crosses, in either direction, in case another bridge delivers it first. By
+   * default, gossipsub treats equal bytes from two authors as two messages, so all bridges but one need this delay.
+   * Past 1,000 waiting messages, further ones are dropped as `overloaded`. See [redundant
+   * bridges](../../../docs/extensions/integrations/libp2p.md#redundant-bridges).
+   * @defaultValue `0`
    */
   readonly waitMs?: number;
 }

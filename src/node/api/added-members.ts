@@ -13,16 +13,16 @@ import type { Schema } from '../../marks/schema-validation.ts';
 declare module '../../base/agent.ts' {
   interface Bowl {
     /**
-     * Set only for an app that runs in a group. `me()` returns the user's id in the group, which other members see as
-     * the author of the user's messages (`heard.by`).
+     * Groups: Set only for an app that runs in a group. `me()` returns the user's id in the group, which other members
+     * see as the author of the user's messages (`heard.by`).
      * @beta
      */
     readonly group?: { me(): PeerId };
   }
   interface Agent {
     /**
-     * Set if `withGossip` has made this agent from a plain object. The app's handle then has the method `call`, which
-     * calls the object's methods.
+     * Classes: Set if `withGossip` has made this agent from a plain object. The app's handle then has the method
+     * `call`, which calls the object's methods.
      * @beta
      */
     readonly wrapped?: WrappedObject;
@@ -31,13 +31,17 @@ declare module '../../base/agent.ts' {
 
 declare module '../../base/agent-reports.ts' {
   interface AgentEvent {
-    /** Of `call-failed`: this device's newest 100 calls that threw, and then the newest 100 of others. @beta */
+    /**
+     * Stores and classes: With `call-failed`, this device's newest 100 calls that threw, and then the newest 100 of
+     * others.
+     * @beta
+     */
     readonly calls?: readonly FailedCall[];
   }
   interface Rumor<Mark_ extends string, Data> {
-    /** Set on an item and on a reply. Give it to `app.reply` to answer. @beta */
+    /** Items: Set on an item and on a reply. Give it to `app.reply` to answer. @beta */
     readonly address?: string;
-    /** Set on a reply: the address of the item that it concerns. @beta */
+    /** Items: Set on a reply: the address of the item that it concerns. @beta */
     readonly item?: string;
   }
 }
@@ -45,9 +49,10 @@ declare module '../../base/agent-reports.ts' {
 declare module '../../base/limits.ts' {
   interface Limits {
     /**
-     * Size of one log: an object's calls and checkpoints, or a group's messages, of which its apps get a quarter. The
-     * log and the other saved values together stay within the larger of this limit and `maxSavedBytes`. The default is
-     * 384 MiB where logs stay in RAM, as in a browser, and `maxSavedBytes` if you set only that.
+     * Stores, classes and groups: Size of one log: an object's calls and checkpoints, or a group's messages, of which
+     * its apps get a quarter. The log and the other saved values together stay within the larger of this limit and
+     * `maxSavedBytes`. The default is 384 MiB where logs stay in RAM, as in a browser, and `maxSavedBytes` if you set
+     * only that.
      * @defaultValue 4 GiB
      * @beta
      */
@@ -64,27 +69,28 @@ declare module '../../base/metrics-types.ts' {
 
 declare module '../../marks/define-marks.ts' {
   interface HeardData<M extends Mark, Data> {
-    /** Set on an item and on a reply. Give it to `reply` to answer. @beta */
+    /** Items: Set on an item and on a reply. Give it to `reply` to answer. @beta */
     readonly address?: string;
-    /** Set on a reply: the address of the item that it concerns. @beta */
+    /** Items: Set on a reply: the address of the item that it concerns. @beta */
     readonly item?: string;
   }
   interface Marks<S extends MarkSchemas> {
     /**
-     * Call it in `onAgent` of an app in a group. If the event says that a message which the agent has heard or
+     * Groups: Call it in `onAgent` of an app in a group. If the event says that a message which the agent has heard or
      * published no longer counts, because its author was removed, this returns that message. It returns `undefined` for
      * any other event.
      * @beta
      */
     revoked(wire: Wire, sign: Sign): Revoked<S> | undefined;
-    /** Withdraws one of the user's items, as `app.withdraw` does. Return the effect from a handler. @beta */
+    /** Items: Withdraws one of the user's items, as `app.withdraw` does. Return the effect from a handler. @beta */
     withdraw(mark: KeyedMarkOf<S>, key: ItemKey): Effect;
-    /** Answers an item or a reply, as `app.reply` does. Return the effect from a handler. @beta */
+    /** Items: Answers an item or a reply, as `app.reply` does. Return the effect from a handler. @beta */
     reply<M extends ReplyMarkOf<S> & MarkOf<S>>(address: string, mark: M, data: MarkInput<S, M>): Effect;
-    /** Deletes an item or a reply at this node, as `app.remove` does. Return the effect from a handler. @beta */
+    /** Items: Deletes an item or a reply at this node, as `app.remove` does. Return the effect from a handler. @beta */
     remove(address: string): Effect;
     /**
-     * Call it in `onAgent`. Returns the item that the event reports as gone, and `undefined` for any other event.
+     * Items: Call it in `onAgent`. Returns the item that the event reports as gone, and `undefined` for any other
+     * event.
      * @beta
      */
     ended(wire: Wire, sign: Sign): EndedItem<KeyedMarkOf<S>> | undefined;
@@ -94,21 +100,28 @@ declare module '../../marks/define-marks.ts' {
 declare module '../../marks/mark-schemas.ts' {
   interface RuledMark<S extends Schema> {
     /**
-     * An own message of this mark causes a push to the friends who get it, and a reply to its recipient if it goes
-     * there directly. It needs `outbox`. Edits, forwarded messages and those under `pass` or in a group cause none.
+     * Outboxes: An own message or a reply of this mark [notifies readers whose page is
+     * closed](../../../docs/extensions/outboxes/notifications.md#who-gets-a-notification). It has no effect without
+     * `outbox`, under `pass`, or in a group. Edits and forwarded messages cause no notification, and a reply does only
+     * if it goes directly.
+     * @defaultValue `false`
      * @beta
      */
     readonly notify?: boolean;
     /**
-     * The field of the data that names an item: a string or a number. Publishing the same value again replaces the
-     * item. Nodes keep the current items, and give them to new friends.
+     * Items: The field of the data that names [an item](../../../docs/extensions/items/README.md): a string or a
+     * number. Publishing the same value again replaces the item. Nodes keep the current items, and give them to new
+     * friends.
      * @beta
      */
     readonly key?: string;
-    /** Required with `key`: how long each version lasts, 400 days at most. @beta */
+    /** Items: Required with `key`: how long each version lasts, 400 days at most. @beta */
     readonly ttlMs?: number;
     /**
-     * With `signed`: a reply also goes to the other end's mailbox, and so waits for no friend. It needs `outbox`.
+     * Items: `true` needs `signed`, and no `key`. A reply then also goes [through its recipient's
+     * mailbox](../../../docs/extensions/items/reference.md#the-routes-of-a-reply). So it waits for no friend. It needs
+     * `outbox`.
+     * @defaultValue `false`
      * @beta
      */
     readonly direct?: boolean;
@@ -117,14 +130,14 @@ declare module '../../marks/mark-schemas.ts' {
 
 declare module '../../pals/pals-handle.ts' {
   interface PalsHandle {
-    /** The devices that you blocked with `forget`. Sorted. @beta */
+    /** Stores and classes: The devices that you blocked with `forget`. Sorted. @beta */
     forgotten(): readonly PeerId[];
   }
 }
 
 declare module '../../wrapper/events/target-types.ts' {
   interface EventPort<Received, Sent> {
-    /** Tells the app that an item of an event with `key` is gone. @beta */
+    /** Items: Tells the app that an item of an event with `key` is gone. @beta */
     ended?(item: EndedItem): unknown;
   }
 }

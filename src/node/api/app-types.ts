@@ -121,7 +121,9 @@ export interface CoreApp<S extends SchemaTable = MarkSchemas, Status extends Cor
    * Explains how a message came here, where it went, and which peers did not get it and why. That also works after a
    * restart. The app learns its pals a few milliseconds after `node.run` resolves. Until then, a pal can show as
    * `refused` with the reason `not-a-pal`.
-   * @returns `undefined` if the message has left the app's log (docs/reference/limits.md#gossip), and always in a group
+   *
+   * Groups: It always returns `undefined` in a group.
+   * @returns `undefined` if the message has left the app's log (docs/reference/limits.md#gossip)
    */
   explain(id: string): Explanation | undefined;
 }

@@ -58,8 +58,10 @@ export interface GossipNode extends AsyncDisposable {
   /** The seen-set of the agent with this name. The agent need not be running. */
   seen(name: string): SeenHandle;
   /**
-   * Gives the user another name, which the user's friends and everybody in the user's groups see. The new name survives
-   * restarts, until `createNode` gets a `name` that differs from the one it got at this start.
+   * Gives the user another name, which the user's friends see. The new name survives restarts, until `createNode` gets
+   * a `name` that differs from the one it got at this start.
+   *
+   * Groups: Everybody in the user's groups sees the name, too.
    * @param name 1 to 64 bytes, without control characters
    * @throws HearsayError `HEARSAY_BAD_CONFIG`
    */
@@ -67,8 +69,8 @@ export interface GossipNode extends AsyncDisposable {
   /**
    * Runs an agent. Its name is its topic, and the same for all users of the app.
    * @throws HearsayError `HEARSAY_BAD_CONFIG` for the name (1 to 64 bytes), `HEARSAY_CLOSED`, and
-   *   `HEARSAY_ALREADY_RUNNING`, also for the node's own agents such as `pals` and `groups`. If `onInit` or `onLoad`
-   *   failed: `HEARSAY_AGENT_FAILED`, unless their error is a `HearsayError`
+   *   `HEARSAY_ALREADY_RUNNING`, also for the node's own agents such as `pals`. If `onInit` or `onLoad` failed:
+   *   `HEARSAY_AGENT_FAILED`, unless their error is a `HearsayError`
    */
   run<A extends Agent>(name: string, agent: A): Promise<CoreAppOf<A>>;
   /**
@@ -84,7 +86,9 @@ export interface GossipNode extends AsyncDisposable {
    * (docs/reference/events.md#waiting-for-a-handler). It waits up to `limits.closeTimeoutMs` for its agents to handle
    * the requests and messages that are already queued, and by default up to 30 s more while their queues shrink. A
    * message that arrives later waits in the log for the next start. The node then tells peers that it is going offline,
-   * and closes its apps, groups, links and storage. It is safe to call twice, and while an app is still starting.
+   * and closes its apps, links and storage. It is safe to call twice, and while an app is still starting.
+   *
+   * Groups: It also closes the node's groups.
    * @throws HearsayError `HEARSAY_STORE_FAILED` if an app's last write fails after its `events$` has completed. The
    *   node is closed all the same
    */

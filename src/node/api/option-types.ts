@@ -24,123 +24,148 @@ export interface LevelDatabase {
  */
 export interface GossipNodeOptions {
   /**
-   * Directory for the identity and the database, created if necessary. In a browser, a name for them in its IndexedDB.
-   * One node at a time can use it.
+   * The [directory](../../../docs/reference/storage.md) for the identity and the data, which is created if necessary. A
+   * relative path is resolved at the call. One node at a time can use it. Another node's `db` folder fails with
+   * `HEARSAY_BAD_CONFIG`. In a browser, it is a name in IndexedDB.
+   * @defaultValue required, unless you give `identity` and `store`
    */
   readonly dir?: string;
   /**
-   * If another node uses `dir`, waits until it has closed, instead of throwing `HEARSAY_LOCKED`.
-   * @defaultValue false
+   * With `true`, waits until no other node uses `dir`, instead of failing with `HEARSAY_LOCKED`.
+   * @defaultValue `false`
    */
   readonly wait?: boolean;
   /**
-   * Accepts an identity file to which its Unix group has access, as on a Kubernetes volume with `fsGroup`.
-   * @defaultValue false, unless the environment has `HEARSAY_ALLOW_GROUP_ACCESS=1`
+   * Accepts an identity file to which [its Unix group has access](../../../docs/reference/storage.md#permissions). That
+   * suits a Kubernetes volume with `fsGroup`.
+   * @defaultValue `false`, unless `HEARSAY_ALLOW_GROUP_ACCESS` is `1`
    */
   readonly allowGroupAccess?: boolean;
   /**
-   * Your name, as friends see it in groups and invites. Nobody checks it.
-   * @defaultValue the first 8 digits of the node's id
+   * The user's display name: 1 to 64 bytes, not blank, and without control characters. Mutual friends get it, and so
+   * does the holder of an invite. Nobody verifies it.
+   *
+   * Groups: The members of your groups get it, too.
+   * @defaultValue the first 8 digits of the id
    */
   readonly name?: string;
   /**
-   * Where to listen: `ws://127.0.0.1:7700` or, as everywhere, a multiaddr. Port 0 picks a free port. `false`: nowhere.
-   * @defaultValue all networks of this computer, on a port that the node chooses once and keeps.
+   * An [address](../../../docs/reference/node.md#addresses) to listen on, such as `ws://127.0.0.1:7700`, or a list.
+   * Port 0 picks a free one, which a single `ws://` address keeps for later starts. `false`: nowhere. Without a
+   * WebSocket transport, there is no default.
+   * @defaultValue all networks, on a port that the node chooses and keeps while it is free
    */
   readonly listen?: string | readonly string[] | false;
   /**
-   * More addresses where others can dial this node, for example a domain name or a forwarded port. `router` asks your
-   * home router to forward one.
+   * Up to 8 addresses, without a peer id, at which others can dial the node: a forwarded port, a container's host, a
+   * domain name. With one, a node that listens on all networks no longer publishes this computer's own addresses.
+   * `'router'` asks your home router for one more, by NAT-PMP.
    */
   readonly announce?: string | readonly string[];
   /**
-   * The peers for which this node acts as a circuit relay, so that they can be dialled at its address. It sees who
-   * calls whom, but no content. Applies only if others can dial this node. `pals` includes the members of its groups.
-   * @defaultValue pals
+   * [For whom](../../../docs/reference/node.md#carry) the node is a [circuit
+   * relay](../../../docs/guides/nat-traversal.md). It applies only if others can dial the node. The node sees who calls
+   * whom, but no content.
+   * @defaultValue `'pals'`
    */
   readonly relay?: Carry;
   /**
-   * With `pals`, you and your pals find each other when you are in the same network, also without internet. So do
-   * members of your topics and groups who are not your pals. Others there learn that hearsay runs, and not who you are.
-   * Needs the package `multicast-dns`. @defaultValue false
+   * With `'pals'`, finds friends, and members of your topics, in the local network by mDNS, and dials them at their
+   * private addresses. That works without the internet. Others there learn that hearsay runs. It needs the package
+   * `multicast-dns`.
+   *
+   * Groups: It also finds the members of your groups.
+   * @defaultValue `false`
    */
   readonly nearby?: 'pals' | false;
   /**
-   * Whether to upgrade relayed links to pals to direct ones, by hole punching. It reveals your IP addresses to those
-   * pals, and takes load off the relay. In Node it needs the package `node-datachannel`.
-   * @defaultValue true
+   * Upgrades relayed links by hole punching, which takes load off the relay, and reveals your IP addresses to the other
+   * end. It applies to mutual pals. With `false`, the node sends them no ICE candidates. That alone [does not hide your
+   * IP addresses](../../../SECURITY.md#metadata-exposure). In Node it needs the package `node-datachannel`.
+   *
+   * Groups: It also applies between a group's member and their inviter.
+   * @defaultValue `true`
    */
   readonly direct?: boolean;
   /**
-   * Up to four STUN servers for hole punching, such as `stun:stun.example:3478`. Links through a `wss://` relay need
-   * one to become direct. The servers learn your IP address.
-   * @defaultValue none but the peers that this node dialled at `ws://` or `rtc://` addresses
+   * Up to four STUN servers for hole punching, as `stun:<host>` or `stun:<host>:<port>`, by default at port 3478. The
+   * node also asks peers that it dialled at `ws://` or `rtc://` addresses. Links through a `wss://` relay need one to
+   * become direct. A STUN server learns your IP address.
+   * @defaultValue `[]`
    */
   readonly stun?: readonly string[];
   /**
-   * Nodes to stay connected to, through which this node joins topics that are open to anybody. `/dnsaddr/<name>` stands
-   * for the addresses in its TXT records. In each option, `https://` means `wss://`, and `http://` `ws://`.
+   * A list of addresses to stay connected to. Through them the node meets strangers in open topics, and finds public
+   * relays.
    */
   readonly bootstrap?: readonly string[];
   /**
-   * Whether to dial unknown peers that other peers introduce to this node. This matters for gossip apps whose `hear` or
-   * `tell` policy is `anybody`. With `false`, this node still introduces other peers to each other.
-   * @defaultValue true
+   * With `false`, the node dials no strangers that other peers introduce. Others can still learn of each other through
+   * it. It does not restrict `nearby`.
+   * @defaultValue `true`
    */
   readonly discover?: boolean;
   /**
-   * Tunes the HyParView overlays of this node's topics and groups. Give all nodes the same values.
+   * Tunes the HyParView overlays, with [`OverlayOptions`](../../../docs/reference/node.md#overlayoptions).
    * @category Advanced
    */
   readonly overlay?: OverlayOptions;
-  /** The node's key pair, used instead of `<dir>/identity`. */
+  /** An [`Identity`](../../../docs/reference/node.md#identity). @defaultValue `<dir>/identity` */
   readonly identity?: Identity;
-  /** Any `abstract-level` database, used instead of `<dir>/db`. It stays open when the node closes. */
+  /**
+   * A [database of your own](../../../docs/reference/storage.md#your-own-database), of `abstract-level` 2 or newer. It
+   * stays open when the node closes.
+   *
+   * The command: It cannot reach such a node.
+   *
+   * Groups: Such a node cannot share [files](../../../docs/extensions/groups/files.md).
+   * @defaultValue `<dir>/db`
+   */
   readonly store?: LevelDatabase;
   /**
-   * With `power`, a call resolves and a message leaves only once it is synced, so both survive a power cut. With
-   * `process`, nothing waits for a sync, and saved data survive only a killed process.
-   * @defaultValue power
+   * With `'power'`, saved data [survive a power cut](../../../docs/concepts/guarantees.md#durability). With
+   * `'process'`, no call waits for a sync, and they survive only a killed process.
+   * @defaultValue `'power'`
    */
   readonly durability?: 'process' | 'power';
   /**
-   * Peers that may change the gossip config of this node's agents.
+   * The ids of peers that may [change the gossip config](../../../docs/reference/trust.md#changes-of-the-config) of
+   * this node's apps, unless they are blocked.
    * @category Advanced
    */
   readonly admins?: readonly string[];
+  /** Any of the [configurable limits](../../../docs/reference/limits.md#limits). */
   readonly limits?: Partial<Limits>;
   /**
-   * The network's name, 1 to 64 bytes. Nodes of different networks refuse each other.
-   * @defaultValue hearsay
+   * The network's name, 1 to 64 bytes. Nodes of different networks refuse each other. After a start with another
+   * `network` or `password`, strangers get none of the earlier messages in the node's logs. Friends keep their
+   * backlogs, and the answers of your `onWatch` are not affected.
+   * @defaultValue `'hearsay'`
    */
   readonly network?: string;
-  /** The network's password. Peers without it are refused. */
+  /**
+   * The network's password. Nodes with different passwords refuse each other. Composed and decomposed accents are the
+   * same.
+   */
   readonly password?: string;
   /**
-   * The transports over which the node dials and listens.
-   * @defaultValue WebSockets and WebRTC: `[wsTransport(), rtcTransport()]`
+   * The [transports](../../../docs/reference/transports.md) over which the node dials and listens.
+   * @defaultValue `[wsTransport(), rtcTransport()]`
    */
   readonly transports?: readonly Transport[];
-  /** Time and timers, for tests. */
+  /** A `Clock`, for tests. @defaultValue the system's */
   readonly clock?: Clock;
   /**
-   * Receives a log line for each event of the node and its apps, with fields such as the peer, the topic and the reason
-   * for a failure. A logger of the `pino` package can be passed as it is.
-   * @defaultValue none
+   * A [`Logger`](../../../docs/reference/node.md#logger), which gets a line for each event of the node and its apps.
+   * Without one, the node [prints a programmer's mistakes](../../../docs/reference/node.md#without-a-logger).
    */
   readonly logger?: Logger;
 }
 
 /** The HyParView settings of a node's topics and groups, for its option `overlay`. @category Networks */
 export interface OverlayOptions {
-  /**
-   * The size of the active view: neighbours in each overlay, 2 to 16.
-   * @defaultValue 5
-   */
+  /** Neighbours in each overlay, 2 to 16. @defaultValue `5` */
   readonly activeViewSize?: number;
-  /**
-   * The interval between two shuffles of the passive view, 1 s to 1 hour.
-   * @defaultValue 60,000
-   */
+  /** The time between two shuffles of the passive view, 1 s to 1 hour. @defaultValue `60000` */
   readonly shuffleIntervalMs?: number;
 }

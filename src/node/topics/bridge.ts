@@ -15,13 +15,14 @@ import { TopicHandle } from './topic-handle.ts';
 /** Options of {@link bridge}. @category Networks */
 export interface BridgeOptions {
   /**
-   * A message crosses only if this returns a truthy value. A promise counts as a failure, so the message does not
-   * cross. @defaultValue all messages do
+   * A message crosses only if this returns a truthy value. If it throws or returns a promise, the message is `Dropped`.
+   * @defaultValue all messages cross
    */
   readonly filter?: (bytes: Uint8Array) => boolean;
   /**
-   * Changes a message on its way. If several bridges connect the same topics, give them the same `map`, or messages
-   * arrive more than once.
+   * Returns the bytes to send instead. Give several bridges between the same topics the same `map`, or messages arrive
+   * more than once.
+   * @defaultValue no change
    */
   readonly map?: (bytes: Uint8Array) => Uint8Array;
 }
@@ -31,13 +32,13 @@ export interface BridgeOptions {
  * @category Networks
  */
 export type BridgeEvent =
+  /** The message was [published](../../../docs/reference/topics.md#published) in the topic named `to`. */
   | { readonly type: 'Crossed'; readonly to: string; readonly published: Published }
   /**
-   * A message was not copied to the bridge's destination topic. `no-hops`: it has travelled as far as its author
-   * allows. `too-large`: it exceeds the size limit of the destination topic. `failed`: the bridge's callback `filter`
-   * or `map` threw, a disk write failed, or the destination is in an external network, such as libp2p's gossipsub,
-   * which refused the message. Any other `reason` is the one that the destination topic gave for not publishing the
-   * message, such as `overloaded`; {@link Published} lists them.
+   * The message was not published there. `reason` is one of `Published`, or one of these. `no-hops`: Crossing uses up a
+   * hop, and the message would have none left after it. `too-large`: It exceeds `maxMessageBytes` of the other topic.
+   * `failed`: `filter` or `map` threw `error`, `filter` returned a promise, `map` returned no bytes, the disk failed,
+   * or another network refused the message.
    */
   | {
       readonly type: 'Dropped';

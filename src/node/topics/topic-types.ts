@@ -7,29 +7,24 @@ import type { TopicSubscription } from './buffered-topic-subscription.ts';
 
 /** Options of `node.join`. @category Networks */
 export interface JoinOptions {
-  /**
-   * The name of the topic, 1 to 64 bytes. Everybody who joins the same name gets the same messages. No agent of this
-   * node may have the name.
-   */
+  /** The topic's name, 1 to 64 bytes, the same for all members. No agent of this node may have the name. */
   readonly name: string;
   /**
-   * Addresses of members or relays, such as `ws://203.0.113.7:7700`. One is enough. The node stays connected to them.
-   * Without any, it waits for others to connect.
+   * A list of addresses of members or [relays](../../../docs/guides/deploy-a-relay.md), to which the node stays
+   * connected until `leave()`. One is enough. Without any, the node waits for others to connect.
    */
   readonly bootstrap?: readonly string[];
-  /**
-   * The hop limit of this handle's messages, from 1 (only neighbours) to 15.
-   * @defaultValue 15
-   */
+  /** The [hop limit](../../../docs/concepts/glossary.md#hops) of this handle's messages, 1 to 15. @defaultValue `15` */
   readonly hops?: number;
   /**
-   * The longest message that this handle sends, in bytes.
-   * @defaultValue `limits.maxPayloadBytes` less 32, so 65,504
+   * The longest message that this handle sends. The default and the maximum are `limits.maxPayloadBytes` less 32.
+   * @defaultValue `65504`
    */
   readonly maxMessageBytes?: number;
   /**
-   * Whether the same bytes can be sent again, as a new message. Otherwise they count as one message for 14 days.
-   * @defaultValue false
+   * With `true`, the same bytes can be sent again. Otherwise they count as one message while the
+   * [seen-set](../../../docs/reference/gossip.md#the-seen-set) or the topic's log has its id, even if nobody got them.
+   * @defaultValue `false`
    */
   readonly repeat?: boolean;
 }
@@ -39,54 +34,58 @@ export interface Published extends Omit<Publication, 'known'> {
   readonly id: RumorId;
   /** Whether the message was published. If not, nobody gets it, and `reason` says why. */
   readonly accepted: boolean;
-  /**
-   * The reason why the message was not published:
-   * - `known`: this node has already sent or received these bytes. Join with the option `repeat` to send them again.
-   * - `overloaded`: too many messages wait for the disk.
-   * - `silent`: the config of the topic has `hops: 0`.
-   * - `left`: this node has left the topic.
-   */
-  readonly reason?: 'known' | 'overloaded' | 'silent' | 'left';
+  /** Why the message was not published: docs/reference/topics.md#published explains each value. */
+  readonly reason?:
+    /** This node has already sent or received these bytes. See `repeat`. */
+    | 'known'
+    /** Too many messages wait for the disk. */
+    | 'overloaded'
+    /** The topic's config has `hops: 0`. */
+    | 'silent'
+    /** This node has left the topic. */
+    | 'left';
 }
 
 /** An event of a topic, from `topic.events$`. @category Networks */
 export type TopicEvent =
   /** The topic has its first neighbour. */
   | { readonly type: 'Joined' }
-  /** A peer now receives this node's messages. */
+  /** The peer now gets this node's messages. */
   | { readonly type: 'NeighborUp'; readonly peer: PeerId }
   /**
-   * A peer no longer receives this node's messages. The `reason` is `left` if it left the topic, `displaced` if this
-   * node dropped it to make room for another neighbour, `evicted` if it dropped this node in the same way, `dismissed`
-   * if it mostly sent invalid or repeated messages, and `kicked` if this node ended its subscription. Any other
-   * `reason` says how its link ended.
+   * The peer no longer gets this node's messages. `reason` is a
+   * [`DownReason`](../../../docs/reference/node.md#downreason), `kicked` if this node ended the subscription, or says
+   * how the link ended.
    */
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: string }
   /**
-   * The topic has had no neighbour for ten seconds. The event comes again if the reason changes, and a later subscriber
-   * gets it while it holds. The first member of a topic is alone, too, so it need not be a fault.
+   * The topic has had no neighbour for ten seconds, for an
+   * [`AloneReason`](../../../docs/reference/node.md#alonereason). The event comes again if the reason changes, and a
+   * later subscriber gets it while it holds. The first member of a topic is alone, too, so it need not be a fault.
    */
   | { readonly type: 'Alone'; readonly reason: AloneReason }
   /**
-   * This node gets no messages of the topic from the peer, which has as many subscriptions of this node as it allows
-   * (`overloaded`). The node asks again on their next link.
+   * This node gets no messages of the topic from that peer, which has [as many
+   * subscriptions](../../../docs/reference/limits.md#fixed-limits) of this node as it allows: `reason` is `overloaded`.
+   * Leave other topics. The node asks again on the next link. A later subscriber gets the event, too, while it holds.
    */
   | { readonly type: 'Refused'; readonly peer: PeerId; readonly reason: 'overloaded' }
-  /** A slow subscription has lost `count` messages since it last read one. */
+  /** A slow reader has lost `count` messages since it last read one. The event comes when it reads again, or closes. */
   | { readonly type: 'Lagged'; readonly count: number; readonly subscription: TopicSubscription }
   /**
-   * `count` messages were dropped: they came while nothing on this node was subscribed to the topic's messages, and
-   * exceeded `limits.maxUnread`. Or a neighbour's log dropped them before they had crossed a slow link.
+   * `count` messages were lost, because more than `limits.maxUnread` or 8 MiB came while there was no reader. The event
+   * comes with the next reader, or on leaving. It also counts the messages that a neighbour's log has dropped before
+   * they had crossed a slow link. Another neighbour may still bring those.
    */
   | { readonly type: 'Missed'; readonly count: number }
   /**
-   * A neighbour has not acknowledged `count` messages. When this node leaves the topic, it has waited
-   * `limits.closeTimeoutMs` in vain, or the link to that neighbour broke less than a minute ago. Own messages that a
-   * broken link has lost, and that no other peer has acknowledged, also count once they are ten minutes old, or when
-   * the node leaves before that.
+   * The neighbour has not acknowledged `count` messages [when this node leaves, or after a broken
+   * link](../../../docs/reference/topics.md#delivery). That is after `limits.closeTimeoutMs`, or if the link broke less
+   * than a minute ago. Own messages that a broken link has lost, and that no other peer has acknowledged, also count
+   * once they are ten minutes old, or when the node leaves before that.
    */
   | { readonly type: 'Undelivered'; readonly peer: PeerId; readonly count: number }
-  /** The last event: the handle left the topic, or the node closed. */
+  /** The last event: the handle has left, or the node has closed. */
   | { readonly type: 'Left' };
 
 /**

@@ -19,11 +19,17 @@ type Pem = string | Uint8Array | (string | Uint8Array)[];
  * @category Networks
  */
 export interface WsTransportOptions {
-  /** TLS settings for `wss`. Listening needs `cert` and `key`. For dials, `ca` replaces the usual authorities. */
+  /**
+   * PEM strings or bytes for `wss`. Listening needs `cert` and `key`. For dials, `ca` replaces the usual certificate
+   * authorities.
+   */
   readonly tls?: { readonly cert?: Pem; readonly key?: Pem; readonly ca?: Pem };
   /**
-   * HTTP headers for a private relay, by its URL. Only the dials of that relay carry them, with its circuits and its
-   * standby connections. A function is called for each dial, so it can renew a session.
+   * HTTP headers for [a private relay](../../../docs/guides/deploy-a-relay.md#only-for-your-own-users), by its URL: `{
+   * 'wss://app.example/relay': { cookie } }`. In place of the headers, a function can return them or a promise of them.
+   * It runs for each dial, also for several at once, and has 10 s. Only the dials of exactly that URL carry them, and
+   * of its paths `/wait` and `/to/<id>`. No redirect is followed. If the server answers them with 401 or 403, the dial
+   * fails with `HEARSAY_REFUSED`, and is repeated as any other.
    * @example wsTransport({ headers: { 'wss://app.example/relay': { cookie: `session=${session}` } } })
    */
   readonly headers?: Readonly<
@@ -34,40 +40,41 @@ export interface WsTransportOptions {
     >
   >;
   /**
-   * The most sockets that one listening address holds at once.
-   * @defaultValue 1,024 (about three times the default of 256 links and 64 half-open ones)
+   * The most sockets that one listening address holds at once. The default is about three times that of 256 links and
+   * 64 half-open ones.
+   * @defaultValue `1024`
    */
   readonly maxSockets?: number;
-  /**
-   * The most WebSockets of one IPv4 address or IPv6 /64. Addresses in `proxies` are exempt.
-   * @defaultValue no limit
-   */
+  /** The most WebSockets of one IPv4 address or IPv6 /64. Addresses in `proxies` are exempt. @defaultValue no limit */
   readonly maxSocketsPerAddress?: number;
   /**
-   * Serves a web page at the listening addresses, as a listener for `node:http` does. The page may then dial the node
-   * that it came from.
+   * Serves a web page at the listening addresses, as a listener for `node:http` does. That page may dial the node if it
+   * was loaded from an IP address, or from a host name in `announce`.
    * @example wsTransport({ page: sirv('public') })
    */
   page?(request: WebRequest, response: WebResponse): void;
   /**
-   * Other web pages that may dial the node: `https://notes.example`, or `*` for all. Pages from the browser's own
-   * computer always may, such as `http://localhost:5173`. Pages from other origins are refused, or any page that you
+   * Other web pages that may dial the node, such as `https://notes.example`, or `*` for all. Pages from `localhost`,
+   * `127.0.0.1` and `[::1]` always may, such as `http://localhost:5173`. All others get a 403, or any page that you
    * open could talk to your node.
    */
   readonly origins?: readonly string[];
   /**
-   * IP addresses or ranges of proxies in front of this node, such as `127.0.0.1` or `10.0.0.0/8`. They have to name the
-   * caller in `X-Forwarded-For`. Otherwise all callers that come through a proxy share the limits of one address.
+   * The IP addresses or CIDR ranges of reverse proxies in front of the node, such as `10.0.0.0/8`. They must name the
+   * caller in `X-Forwarded-For`. A stranger who comes through one learns no [private
+   * address](../../../SECURITY.md#private-addresses). Without it, all callers behind a proxy share the limits of one
+   * address.
    */
   readonly proxies?: readonly string[];
   /**
-   * Whether one more proxy stands before those of `proxies`, at an address that you cannot list, as the edge of a
-   * hosting platform does. Without such a proxy, callers could choose their own address. @defaultValue false
+   * One more proxy, at any address, stands before those of `proxies`, as on Fly and Render. Without such a proxy,
+   * callers could choose their own address.
+   * @defaultValue `false`
    */
   readonly hasEdgeProxy?: boolean;
   /**
-   * Called for each incoming socket that the transport refuses before it becomes a connection. `host` is the caller's
-   * IP address, or "" if that is unavailable, as when the socket has already closed.
+   * Called for each socket that is refused before it becomes a connection. `host` is the caller's IP address, or `''`
+   * if the socket no longer knows it.
    */
   readonly onRefused?: (reason: WsRefusal, host: string) => void;
 }
@@ -90,20 +97,29 @@ export interface WebResponse {
   end(body?: string | Uint8Array): unknown;
 }
 
-/**
- * Why the transport refused a socket. `bad-http` includes requests that took too long. `foreign-page`: a web page that
- * {@link WsTransportOptions.origins} does not list.
- * @category Networks
- */
+/** Why the transport refused a socket: see docs/reference/transports.md#wsrefusal. @category Networks */
 export type WsRefusal =
+  /** The system could not accept the socket. */
   | 'accept-failed'
+  /**
+   * The address has reached `maxSockets`, or more than a quarter of that many sockets have not become WebSockets yet.
+   */
+  | 'too-many-sockets'
+  /** The caller's address has reached `maxSocketsPerAddress`. */
   | 'address-full'
+  /** The HTTP request was malformed, or took too long. */
   | 'bad-http'
-  | 'bad-upgrade'
-  | 'foreign-page'
-  | 'other-protocol'
+  /**
+   * The request asked for no WebSocket, and there is no `page`. The probe for the friend page, `HEAD /friend.js`, is
+   * not reported.
+   */
   | 'plain-http'
-  | 'too-many-sockets';
+  /** The WebSocket handshake was invalid. */
+  | 'bad-upgrade'
+  /** The caller did not ask for hearsay's subprotocol. */
+  | 'other-protocol'
+  /** The caller is a web page that `origins` does not list. */
+  | 'foreign-page';
 
 /** @throws HearsayError `HEARSAY_BAD_ADDRESS` */
 export function wsAddress(text: string): Address {

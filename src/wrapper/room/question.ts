@@ -7,7 +7,23 @@ export const ASK_TIMEOUT_MS = 30_000;
 
 /** The `value` of the error `HEARSAY_REFUSED` from `app.ask`. @category Basics */
 export type AskRefusal =
-  'not-here' | 'unreachable' | 'no-handler' | 'not-accepted' | 'overloaded' | 'failed' | 'bad-reply';
+  /**
+   * Has not run, unless you excluded the peer after the call: The peer is neither a connected friend nor a member. Or
+   * this node's `hear`, `tell`, `hops: 0` or a block excludes it.
+   */
+  | 'not-here'
+  /** Has not run: The peer has no handler for this request, runs 0.12, has `hops: 0`, or does not admit this node. */
+  | 'no-handler'
+  /** Has not run: The peer's schema or its `accept` has refused the data. */
+  | 'not-accepted'
+  /** Has not run: The peer runs too many requests. */
+  | 'overloaded'
+  /** May have run: The peer could not be dialled, the link has broken, or the peer's app has ended. */
+  | 'unreachable'
+  /** Has run: The handler has thrown or rejected. */
+  | 'failed'
+  /** Has run: The result does not fit `reply` at one of the two ends, or is too large. */
+  | 'bad-reply';
 
 /** Each reason continues "The peer". */
 const REFUSALS: Readonly<Record<AskRefusal, string>> = {

@@ -24,8 +24,8 @@ export interface FileProgress {
 /** The options of the calls that read a {@link GroupFile}. @beta */
 export interface LoadOptions {
   /**
-   * Aborting this signal rejects the call with the signal's reason. The file's download stops too, unless another call,
-   * or an automatic download, has also requested that file.
+   * An `AbortSignal`, such as `AbortSignal.timeout(30_000)`. It rejects the call with its reason. Loading stops, unless
+   * another call or an automatic download wants the file.
    */
   readonly signal?: AbortSignal | undefined;
 }

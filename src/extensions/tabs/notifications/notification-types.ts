@@ -1,14 +1,23 @@
 /** The public interface of `tab.notifications`, and its port to the browser. */
 import type { Observable } from 'rxjs';
 
-/**
- * - `unsupported`: this browser has no Web Push here. On iOS, only a Home Screen app has it.
- * - `denied`: the user has blocked the site's notifications.
- * - `unavailable`: the node, the relay or the browser's push service cannot. `enable` says why.
- * - `pending`: enabled, and the relay has yet to confirm it.
- * @beta
- */
-export type NotificationState = 'unsupported' | 'denied' | 'unavailable' | 'off' | 'pending' | 'on';
+/** Whether this page gets notifications: see docs/extensions/outboxes/reference.md#notificationstate. @beta */
+export type NotificationState =
+  /** There is no Web Push here, as on plain HTTP, outside a page, or on iOS outside a Home Screen app. */
+  | 'unsupported'
+  /** The user has blocked the site's notifications. */
+  | 'denied'
+  /** The node, the relay or the browser's push service cannot. `enable` says why. */
+  | 'unavailable'
+  /** The user has not enabled them. */
+  | 'off'
+  /** They are enabled, and the relay has yet to confirm that. No further call is needed. */
+  | 'pending'
+  /**
+   * The relay has confirmed the registration. If the permission later reads `default`, as is reported of iOS, the state
+   * stays while the browser has the subscription.
+   */
+  | 'on';
 
 /**
  * Web Push for this browser profile. It needs `outbox`, a service worker, and `--push` at the first of `keepers`.

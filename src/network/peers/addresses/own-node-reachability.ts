@@ -8,11 +8,22 @@ export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed
 /** Whether and how other peers can connect to this node. @category Networks */
 export interface Reach {
   /**
-   * The scope from which the node can be dialled. `anybody`: everywhere. `through-friends`: through pals that act as
-   * relays, from wherever those can be dialled. `network`: only its own network. `nobody`: it has to dial others. The
-   * node infers this from its addresses, and does not test them.
+   * From where the node can be dialled. The node infers this from its addresses, and does not test them.
+   * docs/reference/node.md#reach explains each value.
    */
-  readonly who: 'anybody' | 'through-friends' | 'network' | 'nobody';
+  readonly who:
+    /** From everywhere. */
+    | 'anybody'
+    /**
+     * Through a relay that is up, from wherever that can be dialled.
+     *
+     * Integrations: [An MQTT broker](../../../../docs/extensions/integrations/mqtt.md) counts as a relay.
+     */
+    | 'through-friends'
+    /** Only from its own network. */
+    | 'network'
+    /** From its own computer at most. It has to dial others. */
+    | 'nobody';
   /** A sentence for the user that says from where the node can be dialled, and how to improve that. */
   readonly text: string;
   /**

@@ -6,21 +6,24 @@ import type { MessageSource, MessageDelivery } from './delivery-log.ts';
 /** The options of `simulateApp`. @beta */
 export interface SimulateAppOptions<App extends MessageSource> {
   /**
-   * Starts your app on one person's node, and returns what `node.run`, `node.group` or `node.accept` gave you. Each
-   * person starts when the previous person's `run` has resolved. Virtual time passes while `run` waits.
-   * @param person the person's index, from 0
+   * Starts your app on one person's node, and returns the result of `node.run`, `node.group` or `node.accept`. People
+   * are numbered from 0, and each starts when the one before is ready. Time passes while `run` waits.
    */
   readonly run: (node: HearsayNode, person: number) => App | Promise<App>;
-  /** The number of people, 3 to 10,000. @defaultValue 100 */
+  /** The number of people, 3 to 10,000. @defaultValue `100` */
   readonly people?: number;
-  /** How many friends each person has, an even number. @defaultValue 8, or fewer if there are too few people */
+  /**
+   * The friends of a person on average: an even number, from 2 and below `people`.
+   * @defaultValue 8, or as many as there are people for
+   */
   readonly friends?: number;
   /**
-   * The friend graph: a kind of random graph, or your own. With your own, `people` and `friends` are ignored.
-   * @defaultValue small-world
+   * A [`GraphName`](../../../../docs/extensions/command/simulating.md#graphname) other than `'overlay'`, or your own
+   * `FriendGraph`, which replaces `people` and `friends`.
+   * @defaultValue `'small-world'`
    */
   readonly graph?: Exclude<GraphName, 'overlay'> | FriendGraph;
-  /** The random seed, 0 to 2^32 - 1. The same seed gives the same run. @defaultValue 1 */
+  /** The random seed, 0 to 2^32 - 1. The same seed gives the same run. @defaultValue `1` */
   readonly seed?: number;
 }
 

@@ -25,13 +25,17 @@ const MAX_PORT = 65_535;
 /** Options of {@link showPage}. @beta */
 export interface PageOptions {
   /**
-   * The app whose messages the page shows. What you write on the page comes to the app as `app.poke('say', text)`.
-   * @defaultValue text gossip among friends, as in `hearsay up --web`
+   * The app whose messages the page shows. A line that you write there, outside of groups and of the practice network,
+   * reaches it as `app.poke('say', text)`.
+   * @defaultValue the talk among friends of `hearsay up --web`
    */
   readonly app?: ShownApp;
-  /** The page's port on 127.0.0.1. @defaultValue 7780, or a free port if another program uses that */
+  /** The port of the page, on 127.0.0.1. @defaultValue 7780, or a free one if that is taken or reserved */
   readonly port?: number;
-  /** Starts the page in a demo with thirteen scripted friends, if you have no friend yet. @defaultValue false */
+  /**
+   * With `true`, the page begins with thirteen simulated friends, if you have no mutual pal yet.
+   * @defaultValue `false`
+   */
   readonly practise?: boolean;
 }
 
