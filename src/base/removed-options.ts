@@ -19,7 +19,7 @@ export const REMOVED_OPTIONS = {
   },
   withGossip: {
     keep: '`durable` replaces it',
-    ids: REMOVED_FROM_SHARE.ids,
+    ids: REMOVED_FROM_SHARE.ids as string,
     passWithOneHop: '`pass` hides nothing with one hop. Give `hops: 2` or more, or leave `pass` out',
   },
   group: { keep: '`retention` replaces it', 'files.keep': '`files.quota` replaces it' },
