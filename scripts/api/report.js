@@ -95,4 +95,7 @@ function report() {
   }
 }
 
-export const files = new Map([['config/hearsay.api.md', report()]]);
+/** API Extractor leaves the docstrings of a union's members in, although a change of one is no change of the API. */
+const withoutDocstrings = (text) => text.replace(/^ *\/\*\*[^]*?\*\/\n/gm, '');
+
+export const files = new Map([['config/hearsay.api.md', withoutDocstrings(report())]]);
