@@ -1,7 +1,7 @@
 /**
  * `migrations` for the keys of `localStorage`, which a page reads before the log is open. Tabs of two versions of
- * the app write them, so each key has a note of its version. The note has a checksum of the text, since an app without
- * `migrations` writes no notes. A note precedes its text, and also describes the text before it, since a page may be
+ * the app write them, so each key has a note of its version. The note has a checksum of the text, since not every write
+ * gets a note. A note precedes its text, and also describes the text before it, since a page may be
  * killed between the two writes.
  */
 import { provisionalId, type Converted } from '../../../extensions/replicas/state/provisional-ids.ts';
@@ -41,7 +41,7 @@ export class KeyVersions implements KeyHooks {
   prepare(owns: (key: string) => boolean): KeyTexts | undefined {
     const current = this.#steps.length;
     const unfinished = current === 0 ? undefined : this.#unfinished.value;
-    // An earlier version's tab may have written such a text, too. So a mere copy is dropped, as after a rollback.
+    // A tab without `share` may have written such a text, too. So a mere copy is dropped, as after a rollback.
     const unnoted = unfinished === undefined ? 0 : this.#isLogged.value ? Infinity : unfinished;
     const keys = new Map(
       storedKeys()
@@ -69,7 +69,8 @@ export class KeyVersions implements KeyHooks {
   }
 
   store(key: string, text: string | undefined): void {
-    if (this.#steps.length === 0) store(key, text);
+    // Beside a page with `migrations`, a text without a note could be that page's.
+    if (this.#steps.length === 0 && this.#unfinished.read() === undefined) store(key, text);
     else this.#storeAll(new Map([[key, text]]));
   }
 
