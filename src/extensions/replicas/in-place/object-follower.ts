@@ -11,7 +11,7 @@ import { OVER_BUDGET, UNDO_BUDGET } from '../object/undone-calls.ts';
 const MAX_KNOWN_FAILURES = 16_384;
 
 export interface ObjectCall extends Change {
-  /** False for a call that a release up to 0.12 made without `inPlace`, whose partial effects stay as they always did. */
+  /** False for a call that a release up to 0.12 made without `inPlace`, whose partial effects stay. */
   readonly isAtomic: boolean;
 }
 

@@ -127,7 +127,7 @@ export function targetOf(object: object, given: unknown, rules: ObjectRules): Ch
   return { object, schemas, methods, reset, snapshot, adopt, replay, by };
 }
 
-/** An object may keep its data where nobody can see them, as in private fields or a file. So only the app can decide. */
+/** An object may keep its data where nobody can see them, as in private fields or a file. So the app must decide. */
 export function expectChoiceOnEarlierData(rules: Partial<Record<'reset' | 'adopt' | 'existing', unknown>>): void {
   const { reset, adopt, existing } = rules;
   if (existing !== undefined) {

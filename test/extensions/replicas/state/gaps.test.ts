@@ -2,6 +2,11 @@
 import { expect, test } from '@jest/globals';
 import { createStore } from 'zustand/vanilla';
 import { withGossip, type SharingOptions } from '../../../../src/index.ts';
+import { encode } from '../../../../src/extensions/replicas/layer/values.ts';
+import { applyChange, changeText } from '../../../../src/extensions/replicas/state/changes.ts';
+import { gapsAfter, type Gaps } from '../../../../src/extensions/replicas/state/gaps.ts';
+import { addressOf, Rank } from '../../../../src/extensions/replicas/state/tree-node.ts';
+import { Tree, type Step } from '../../../../src/extensions/replicas/state/tree.ts';
 import { zustandState } from '../../../../src/integrations/stores/index.ts';
 import { Timed, type Device } from '../../groups/support/timed.ts';
 
@@ -83,4 +88,21 @@ test.each<[string, Card[][], Card[][]]>([
   const again = await boardAt(world, await ann.start());
   await world.settle();
   expect([again.cards(), bobs.cards(), again.isCaughtUp, bobs.isCaughtUp]).toEqual([[], [], true, true]);
+});
+
+test('a branch whose address went with the leaves of a removed record is no gap', () => {
+  const root = addressOf('', 'state');
+  const card = addressOf(root, 'door');
+  const tasks = addressOf(card, 'tasks');
+  const steps: Step[] = [
+    ['put', '', 'state', encode({ door: { id: 'door', tasks: {} } }), 'end'],
+    ['set', card, 'tasks', null],
+    ['remove', card],
+    ['put', tasks, 'buy', 'paint', 'end'],
+  ];
+  const tree = new Tree();
+  let gaps: Gaps = [];
+  for (const text of steps.map((step) => changeText(Rank.edit, [step])))
+    gaps = gapsAfter(gaps, tree, text, applyChange(tree, undefined, text));
+  expect([tree.nodes.has(tasks), gaps]).toEqual([false, [tasks]]);
 });
