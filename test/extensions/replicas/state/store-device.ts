@@ -61,6 +61,7 @@ export class StoreDevice extends OfflineDevice {
 export function merged(...all: StoreDevice[]): Loose {
   exchange(...all);
   for (const one of all) expect(textOf(one.value)).toBe(textOf(all[0]!.value));
+  expect(all.filter(({ replica }) => replica.hasGap === true).map(({ name }) => name)).toEqual([]);
   return all[0]!.value;
 }
 
