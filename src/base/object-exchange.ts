@@ -39,6 +39,8 @@ export interface ObjectProgress<Task> {
   readonly isLacking: boolean;
   /** Whether the log leaves out the calls of a blocked person. */
   readonly omitsBlocked: boolean;
+  /** Further fields of the app's status. */
+  readonly flags?: object;
   readonly hearsNobody: boolean;
   /** `undefined` for a sender that does not say when it has offered its whole log. */
   pagingOf(sender: PeerId): 'paging' | 'done' | undefined;

@@ -37,6 +37,8 @@ export const TASK_WIRE = '/~/group/task';
 export interface GroupRun extends WrappedRun {
   /** True while one of the replicated object's methods is executing. */
   readonly isInside: boolean;
+  /** Further fields of the app's status. */
+  readonly flags?: object;
   /** Returns the tasks that deliver new entries of the log to the app. */
   added(entries: readonly Entry[]): readonly Task[];
   /**

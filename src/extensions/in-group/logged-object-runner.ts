@@ -79,6 +79,10 @@ export class LoggedObjectRunner implements GroupRun {
     this.#replica = new RollbackReplayObject(target, reader, this.#calls);
   }
 
+  get flags(): object {
+    return this.#replica.undone.flags;
+  }
+
   get isInside(): boolean {
     return this.#replica.isInside;
   }

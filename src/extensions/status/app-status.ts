@@ -97,6 +97,11 @@ export interface AppStatus extends GossipStatus {
    * history, and in a group all log entries.
    */
   readonly progress?: { readonly done: number; readonly total: number };
+  /**
+   * For a class without `inPlace`: present once a call that threw has been taken back. It lists the others whose latest
+   * call came from release 0.12, each as `by` names them. They keep that call's effects until they update.
+   */
+  readonly outdatedAuthors?: readonly PeerId[];
   /** Present while the user is a reader in the app's group. Changes are refused. */
   readonly isReadOnly?: true;
   /**

@@ -48,6 +48,9 @@ export interface Checkpoint {
   readonly failures: number;
   /** Absent up to 0.12, which took no failed call back. */
   readonly hasUndone?: true;
+  /** Whether one of the calls was taken back, and the others who had last called with a release up to 0.12. */
+  readonly hasLeftOut?: true;
+  readonly earlierAuthors?: readonly PeerId[];
   /** The method of a covered call that the app lacks. */
   readonly unknownMethod?: string;
   /** How many of those threw again at a later start, and so not for a passing reason. */

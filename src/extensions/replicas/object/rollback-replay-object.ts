@@ -235,7 +235,7 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   #rollForward({ calls, total, base }: Rewound<Call>, replay: Replay<Call>, bowl: Bowl): MaybePromise {
     const [ladder, { epoch }] = [this.#ladder, replay];
     ladder.rebase(base, total);
-    this.undone.beginPass();
+    this.undone.beginPass(base);
     this.clock.latest = Math.max(this.clock.latest, base?.clock ?? 0);
     [this.#last, this.#length] = [base?.last, base?.length ?? 0];
     const settledUpTo = total - this.#length > LONG_REPLAY ? total - (total % SNAPSHOT_EVERY) : 0;
@@ -247,7 +247,11 @@ export class RollbackReplayObject<Call extends OrderedCall> {
       const mark = this.#epoch === epoch && !isCutShort ? this.#log.mark(last, total - length) : undefined;
       const rare = { ...(unknownMethod !== undefined && { unknownMethod }), ...(failures > 0 && UNDOES) };
       if (mark !== undefined)
-        ladder.take({ length, last, mark, failures, ...rare, clock: this.clock.latest }, bowl, isKept);
+        ladder.take(
+          { length, last, mark, failures, ...rare, ...this.undone.saved, clock: this.clock.latest },
+          bowl,
+          isKept,
+        );
     };
     // A call that throws does so at every node, so it must not block the calls after it.
     const fail = (call: Call, thrown: unknown): void => {
@@ -367,6 +371,8 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     const data = this.#reader.argumentOf(call);
     this.#entered = call;
     const method = methods.get(call.method)!;
+    if (layer === undefined && call.by !== undefined && !this.#reader.isMine(call))
+      this.undone.noteAuthor(call.by, this.#reader.isAtomic?.(call) === true);
     if (layer === undefined) return this.#enter(() => (by ? method(data, call.by) : method(data)));
     return this.#enter(() => method(data, this.#contextOf(call)));
   }

@@ -15,14 +15,19 @@ const ANYBODY = 'anybody';
 /** With `replay: false`, a call reaches only the subscriptions that began by the rumor number after this prefix. */
 const SUBSCRIBED_BY = 'since ';
 
+interface Replica {
+  readonly isBehind: boolean;
+  readonly undone: { readonly flags: object };
+}
+
 export class SyncProgress implements ObjectProgress<ObjectTask> {
   readonly #bowl: Bowl;
   readonly #catchUp: CatchUp | undefined;
-  readonly #replica: { readonly isBehind: boolean };
+  readonly #replica: Replica;
   readonly #calls: UnconfirmedCalls;
 
   /** @param bowl of the start. Its saved values and trust are live views */
-  constructor(replica: { readonly isBehind: boolean }, bowl: Bowl) {
+  constructor(replica: Replica, bowl: Bowl) {
     this.#bowl = bowl;
     this.#catchUp = catchUpOf(bowl);
     this.#replica = replica;
@@ -44,6 +49,10 @@ export class SyncProgress implements ObjectProgress<ObjectTask> {
   get pages(): ObjectProgress<ObjectTask>['pages'] {
     const left = this.#catchUp?.pages.left;
     return left === undefined ? undefined : { done: this.#catchUp!.log.size, total: this.#catchUp!.log.size + left };
+  }
+
+  get flags(): object {
+    return this.#replica.undone.flags;
   }
 
   get isLacking(): boolean {

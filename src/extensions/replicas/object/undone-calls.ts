@@ -1,6 +1,8 @@
 /** The calls that have thrown, and that a replay leaves out. An object has no undo, so it is rebuilt without them. */
 import { save, type Bowl, type Effect } from '../../../base/agent.ts';
+import type { PeerId } from '../../../base/ids.ts';
 import type { CallPosition } from './call-codec.ts';
+import type { Checkpoint } from './replica-log.ts';
 
 /**
  * Without `snapshot`, each failed call costs a replay of the calls before it. Past this sum, which depends only on the
@@ -17,6 +19,9 @@ export class UndoneCalls {
   readonly #hasSnapshot: boolean;
   /** A failure holds while the same number of calls precede it. Whoever removes calls must {@link forget}. */
   readonly #known = new Map<string, { readonly before: number; readonly thrown: unknown }>();
+  /** As of the last applied call: the authors whose latest call is not atomic, and whether a call was left out. */
+  #earlierAuthors = new Set<PeerId>();
+  #hasLeftOut = false;
   #cost = 0;
   #notice: 'none' | 'due' | 'taken' = 'none';
 
@@ -24,7 +29,27 @@ export class UndoneCalls {
     this.#hasSnapshot = hasSnapshot;
   }
 
-  beginPass(): void {
+  /** The fields of a checkpoint from which {@link beginPass} goes on. */
+  get saved(): Pick<Checkpoint, 'earlierAuthors' | 'hasLeftOut'> {
+    return {
+      ...(this.#earlierAuthors.size > 0 && { earlierAuthors: [...this.#earlierAuthors] }),
+      ...(this.#hasLeftOut && { hasLeftOut: true }),
+    };
+  }
+
+  /** The fields of the app's status. */
+  get flags(): { readonly outdatedAuthors?: readonly PeerId[] } {
+    return this.#hasLeftOut && this.#earlierAuthors.size > 0 ? { outdatedAuthors: [...this.#earlierAuthors] } : {};
+  }
+
+  noteAuthor(by: PeerId, isAtomic: boolean): void {
+    if (isAtomic) this.#earlierAuthors.delete(by);
+    else this.#earlierAuthors.add(by);
+  }
+
+  beginPass(base: Checkpoint | undefined): void {
+    this.#earlierAuthors = new Set(base?.earlierAuthors);
+    this.#hasLeftOut = base?.hasLeftOut === true;
     this.#cost = 0;
     this.isOverBudget = false;
   }
@@ -43,6 +68,7 @@ export class UndoneCalls {
     const known = this.#known.get(id);
     if (known?.before !== before || !this.affords(before)) return undefined;
     this.#cost += before;
+    this.#hasLeftOut = true;
     return known;
   }
 

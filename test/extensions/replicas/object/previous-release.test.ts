@@ -56,6 +56,7 @@ describe.each(PLACES)('%s', (place) => {
       ['first', 'a', 'a'],
     ]);
     expect([hers.app.status.isOutdated, his.app.status.isOutdated]).toEqual([true, undefined]);
+    expect(his.app.status.outdatedAuthors).toEqual([ann.node.id]);
     // A second start confirms that checkpoint.
     await ann.stop();
     await hallAt(pair, await ann.start(), { ...setup, wrap });
@@ -64,6 +65,9 @@ describe.each(PLACES)('%s', (place) => {
     hers = await hallAt(pair, await ann.start(), setup);
     await world.settle();
     expect([hers.paid, hers.app.status.isOutdated]).toEqual([his.paid, undefined]);
+    await hers.bookAll(['last']);
+    await world.settle();
+    expect(his.app.status.outdatedAuthors).toBeUndefined();
   });
 
   test('a stored call of the previous release keeps what it changed before it threw', async () => {
