@@ -8,66 +8,17 @@ import type { StateRules } from '../../src/extensions/replicas/state/shared-stor
 import { stateForm } from '../../src/extensions/replicas/state/state-form.ts';
 import { exchange, OfflineDevice } from '../extensions/replicas/layer/offline-device.ts';
 import { StoreDevice, type Loose } from '../extensions/replicas/state/store-device.ts';
+import { pageStorage } from './page-storage.ts';
 
 const page: Loose = globalThis;
-const ADDED = ['Storage', 'localStorage', 'sessionStorage', 'StorageEvent', 'addEventListener', 'dispatchEvent'];
 const opened: StorageState[] = [];
-let heard: Loose[];
-let listeners: ((event: object) => void)[];
-let isFull: boolean;
-let quota: number;
-/** After this many writes, the page counts as killed: nothing more reaches the storage. */
-let writesLeft: number;
+let fake: ReturnType<typeof pageStorage>;
 
-beforeEach(() => {
-  [heard, listeners, isFull] = [[], [], false];
-  quota = Infinity;
-  writesLeft = Infinity;
-  class Storage {
-    getItem(this: Loose, key: string): string | null {
-      return Object.hasOwn(this, key) ? this[key] : null;
-    }
-    setItem(this: Loose, key: string, text: string): void {
-      if (
-        isFull ||
-        Object.entries({ ...this, [key]: text })
-          .flat()
-          .join('').length > quota
-      )
-        throw new Error('full');
-      writesLeft -= 1;
-      if (writesLeft >= 0) this[key] = text;
-    }
-    removeItem(key: string): void {
-      if (writesLeft >= 0) Reflect.deleteProperty(this, key);
-    }
-    key(at: number): string | null {
-      return Object.keys(this)[at] ?? null;
-    }
-    get length(): number {
-      return Object.keys(this).length;
-    }
-    clear(): void {
-      for (const key of Object.keys(this)) Reflect.deleteProperty(this, key);
-    }
-  }
-  const values = [
-    Storage,
-    new Storage(),
-    new Storage(),
-    function (_type: string, news: object) {
-      return news;
-    },
-    (_type: string, listener: (event: object) => void) => listeners.push(listener),
-    (event: object) => heard.push(event),
-  ];
-  for (const [at, name] of ADDED.entries())
-    Object.defineProperty(page, name, { value: values[at], configurable: true });
-});
+beforeEach(() => void (fake = pageStorage()));
 
 afterEach(() => {
   for (const state of opened.splice(0)) state.close();
-  for (const name of ADDED) Reflect.deleteProperty(page, name);
+  fake[Symbol.dispose]();
 });
 
 type Options = Partial<StateRules<object>> & { readonly keys?: string[] | RegExp };
@@ -208,10 +159,10 @@ test('the view moves only at show, which tells the page', () => {
   const { state, read, write, sync, friend } = start(undefined);
   expect(state.isBehind()).toBe(false);
   friend(({ app }) => app.push('bob'));
-  expect([state.isBehind(), heard]).toEqual([true, []]);
+  expect([state.isBehind(), fake.heard]).toEqual([true, []]);
   state.show();
   expect([state.isBehind(), read()]).toEqual([false, ['a', 'bob']]);
-  expect(heard).toMatchObject([{ key: 'app', oldValue: '[ "a" ]', newValue: '["a","bob"]' }]);
+  expect(fake.heard).toMatchObject([{ key: 'app', oldValue: '[ "a" ]', newValue: '["a","bob"]' }]);
   write(['a']);
   expect(sync()).toEqual(['a']);
 });
@@ -225,7 +176,7 @@ test('only the named keys are read, written and kept from the page', () => {
   expect({ ...page.localStorage }).toEqual({ token: 'secret', 'hearsay-unsaved': '1', app: '["a"]' });
   const stopped: string[] = [];
   for (const key of ['app', 'token'])
-    listeners[0]!({
+    fake.listeners[0]!({
       key,
       isTrusted: true,
       storageArea: page.localStorage,
@@ -250,7 +201,7 @@ test('`clear` is a reset, which shares only the edits before it', () => {
 
 test('a write to a full storage throws, and changes nothing', () => {
   const { read, write, sync } = start(['a']);
-  isFull = true;
+  fake.isFull = true;
   expect(() => write(['a', 'b'])).toThrow('full');
   expect([read(), sync()]).toEqual([['a'], ['a']]);
 });
@@ -277,7 +228,7 @@ test('the close restores the methods, and a second access takes over a stale vie
 });
 
 test('on a server it has no data', () => {
-  for (const name of ADDED) Reflect.deleteProperty(page, name);
+  fake[Symbol.dispose]();
   const state = storageState(['app']);
   state.set({ app: [1] });
   expect([state.get(), 'Storage' in page]).toEqual([{ app: [1] }, false]);
@@ -298,7 +249,7 @@ describe('keys with `migrations`', () => {
   }
 
   test('are converted exactly once, however little room the storage has', () => {
-    for (quota = 10; quota < 120; quota += 1) {
+    for (fake.quota = 10; fake.quota < 120; fake.quota += 1) {
       page.localStorage.clear();
       Object.assign(page.localStorage, { tea: '12', pie: '3' });
       for (let loads = 0; loads < 2; loads += 1)
@@ -311,10 +262,10 @@ describe('keys with `migrations`', () => {
     for (let writes = 0; writes < 9; writes += 1) {
       page.localStorage.clear();
       Object.assign(page.localStorage, { tea: '12', pie: '3' });
-      writesLeft = writes;
+      fake.writesLeft = writes;
       load();
       page.localStorage.setItem('tea', '500');
-      writesLeft = Infinity;
+      fake.writesLeft = Infinity;
       expect(load().get()).toEqual({ tea: expect.stringMatching(/^(1200|500)$/), pie: '300' });
       opened.pop()?.close();
     }
@@ -337,7 +288,7 @@ describe('keys with `migrations`', () => {
   });
 
   test('refuse a write whose version finds no room', () => {
-    quota = 30;
+    fake.quota = 30;
     load();
     expect(() => page.localStorage.setItem('tea', '5')).toThrow('full');
     expect(load().get()).toEqual({});

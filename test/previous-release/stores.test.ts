@@ -1,9 +1,13 @@
 /** A store under today's release, beside one under the previous release. */
 import { expect, test } from '@jest/globals';
+import { temporal } from 'zundo';
 import { createStore } from 'zustand/vanilla';
 import { heardOtherTab } from '../../src/base/platform/other-tabs.ts';
 import type { StateApp } from '../../src/index.ts';
-import { zustandState } from '../../src/integrations/stores/index.ts';
+import { storageState, zustandState } from '../../src/integrations/stores/index.ts';
+import type { LayeredWrappedObject } from '../../src/extensions/replicas/layer/layered-object.ts';
+import { PREVIOUS, versionOf } from '../support/version.ts';
+import { pageStorage } from '../integrations/page-storage.ts';
 import type { Edit, Loose } from '../extensions/replicas/state/store-device.ts';
 import { BOTH_ROLES, MixedNetwork, printed, today, type Device } from './mixed-network.ts';
 
@@ -120,4 +124,62 @@ test('the items of an initial state that the previous release had not logged are
   const his = await run(bob, []);
   await network.befriend(ann, bob);
   expect(his.getState().cards).toEqual(['read from a storage']);
+});
+
+test('a store that ran with zundo is refused after the update, and has its data once zundo is paused', async () => {
+  const network = new MixedNetwork();
+  const ann = await network.device(previous, 'ann');
+  const boardWith = () => createStore(temporal(() => ({ cards: [] as string[] })));
+  const run = async (store: ReturnType<typeof boardWith>, adapter = zustandState) =>
+    ann.run('board', ann.release.withGossip(store, { state: adapter<{ cards: string[] }>(['cards']), hops: 1 }));
+  const [before, after] = [boardWith(), boardWith()];
+  await run(before, (await versionOf(PREVIOUS, 'stores')).zustandState);
+  before.setState({ cards: ['door'] });
+  await ann.stop();
+  ann.release = today;
+  await ann.start();
+  await expect(run(after)).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG' });
+  after.temporal.getState().pause();
+  await run(after);
+  expect(after.getState().cards).toEqual(['door']);
+});
+
+test('a call that the previous release has stashed counts once beside the adopted data, at each start', async () => {
+  const network = new MixedNetwork();
+  const wrap = ({ release }: Device, items: string[]) => {
+    const basket = { items, add: (item: string): void => void basket.items.push(item) };
+    const adopt = () => basket.items.map((item) => ['add', item] as const);
+    const rules = { methods: { add: String }, reset: () => void (basket.items = []), adopt };
+    const agent = release.withGossip(basket, { ...rules, inPlace: true, hops: 1 });
+    return { basket, agent, layer: (agent.wrapped as LayeredWrappedObject).layered! };
+  };
+  const [old, updated] = [await network.device(previous, 'old'), await network.device(today, 'new')];
+  const closed = wrap(old, []);
+  await old.run('basket', closed.agent);
+  closed.basket.add('milk');
+  const calls = closed.layer.session!.unwritten;
+  for (const _ of [1, 2]) {
+    const { basket, agent, layer } = wrap(updated, ['milk']);
+    layer.inherited = { calls, edits: [], taken: () => undefined };
+    await network.settle((await updated.run('basket', agent)).close());
+    expect([calls.length, basket.items]).toEqual([1, ['milk']]);
+  }
+  expect(new Set(namesIn(updated))).toEqual(new Set(['call-rejected']));
+});
+
+test('`localStorage.clear()` here clears nothing there', async () => {
+  const network = new MixedNetwork();
+  const [old, updated] = [await network.device(previous, 'old'), await network.device(today, 'new')];
+  const theirs = await boardOf(old, { counters: [] }, {});
+  await network.settle(theirs.edit((s) => (s.cards = ['door'])));
+  using page = pageStorage();
+  const state = storageState(['cards']);
+  using _patch = { [Symbol.dispose]: state.close };
+  await updated.run('board', today.withGossip({}, { state, hops: 1 }));
+  await network.befriend(old, updated);
+  expect({ ...page.storage }).toEqual({ cards: '["door"]' });
+  page.storage.clear();
+  await network.settle();
+  expect([theirs.now(), { ...page.storage }, namesIn(updated)]).toEqual([{ cards: ['door'] }, {}, ['reset']]);
+  printed.length = 0;
 });

@@ -93,7 +93,8 @@ const patched: Methods = {
   },
   clear() {
     if (!isRouted(this)) return native!.clear.call(this);
-    for (const key of shownKeys()) {
+    // A friend's key may be stored, although the page has not seen it.
+    for (const key of new Set([...shownKeys(), ...storedKeys()])) {
       const owner = ownerOf(this, key);
       if (owner) owner.clear(key);
       else native!.removeItem.call(this, key);
