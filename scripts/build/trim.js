@@ -73,6 +73,9 @@ function reachedText(statement, reached) {
   return `${text.slice(statement.pos, all.pos)} ${names.join(', ')}${text.slice(all.end, statement.end)}`;
 }
 
+/** The docstring of a union's first or further member. No editor shows it, and the reference has its text. */
+const OF_A_VALUE = /(?<=[=:] ?\n *)\/\*\*[^]*?\*\/\s*|\/\*\*(?:(?!\*\/)[^])*\*\/\s*(?=\|)/g;
+
 /**
  * Tree-shakes the `.d.ts` files, from the `types` in package.json. Whole files are too coarse: a public interface often
  * stands beside its implementation, whose imports lead to all internals.
@@ -91,6 +94,6 @@ export function removeInternalDeclarations(dist) {
     const text = file.statements.map((statement) => reachedText(statement, reached)).join('');
     if (text === '') rmSync(path);
     // Without `export {}`, a `.d.ts` file also exports its private declarations.
-    else writeFileSync(path, `${text.trimStart()}\nexport {};\n`);
+    else writeFileSync(path, `${text.replace(OF_A_VALUE, '').trimStart()}\nexport {};\n`);
   }
 }
