@@ -69,6 +69,15 @@ test.each([Number, (count: number) => `card-${count}`])(
   },
 );
 
+test('our record in a map gets a new id if theirs has taken it', async () => {
+  const { network, old, updated, theirs, ours } = await apart();
+  await network.settle(theirs.edit((s) => (s.films['film-1'] = { id: 'film-1', title: 'theirs' })));
+  await network.settle(ours.edit((s) => (s.films['film-1'] = { id: 'film-1', title: 'ours' })));
+  await network.befriend(old, updated);
+  expect(Object.values<Loose>(theirs.now().films).map(({ title }) => title)).toEqual(['theirs', 'ours']);
+  expect(ours.now()).toEqual(theirs.now());
+});
+
 test('a reset here clears nothing there, and an edit in a handler of `storage` arrives', async () => {
   const { network, old, updated, theirs, ours } = await apart();
   await network.befriend(old, updated);

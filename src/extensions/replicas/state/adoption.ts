@@ -3,6 +3,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { idOf, kindOf, membersOf, textOf } from '../layer/values.ts';
 import { applyChange, changeText, defaultsFor } from './changes.ts';
 import { isSame } from './comparison.ts';
+import { countHint } from './creations.ts';
 import { changesData, diff } from './diff.ts';
 import type { SharedStore } from './shared-store.ts';
 import { Rank, type TreeNode } from './tree-node.ts';
@@ -50,7 +51,7 @@ export function newFields(
  * The changes that share such data: their defaults, and the difference. None if there is nothing to share.
  * @throws HearsayError `HEARSAY_BAD_CONFIG` if the app has not said what becomes of them
  */
-export function adoptionOf({ initial, held }: Unshared, { existing, atomic, hasInferredItems }: SharedStore): string[] {
+export function adoptionOf({ initial, held }: Unshared, { existing, atomic, inferred }: SharedStore): string[] {
   if (existing === 'discard') return [];
   const tree = new Tree();
   const defaults = defaultsFor(tree, initial).text;
@@ -59,7 +60,8 @@ export function adoptionOf({ initial, held }: Unshared, { existing, atomic, hasI
   if (existing === undefined && changesData(tree, steps))
     throw new HearsayError('HEARSAY_BAD_CONFIG', {
       field: 'existing',
-      message: `The store already has data. Set \`existing\` to 'share' to send them to your friends, or to 'discard' to delete them.${hasInferredItems ? IF_SAMPLES : ''}`,
+      message: `The store already has data. Set \`existing\` to 'share' to send them to your friends, or to 'discard' to delete them.${inferred ? IF_SAMPLES : ''}`,
     });
-  return existing === undefined || steps.length === 0 ? [] : [defaults, changeText(Rank.adopted, steps)];
+  const hinted = steps.map((step): Step => [...step, ...countHint(tree, step, true)]);
+  return existing === undefined || steps.length === 0 ? [] : [defaults, changeText(Rank.adopted, hinted)];
 }

@@ -19,6 +19,10 @@ export type IdOrigin = (typeof IdOrigin)[keyof typeof IdOrigin];
 
 /** A counter has given out at most this many ids for each that is left (our choice). */
 export const MAX_SPARSENESS = 4;
+/** A short collection may have had this many more items (our choice). */
+const SPARE_ITEMS = 8;
+/** Aliases lie beyond any counter, and fit into 31 bits. */
+export const FIRST_ALIAS = 1e9;
 const COUNTER_NAME = /next|last|max|seq|counter/i;
 
 /** A list's item with an id that may be from a counter. */
@@ -46,6 +50,18 @@ export function countOf(id: Key): number {
 /** The id with another count. It has no leading zeros. */
 export function withCount(id: Key, count: number): Key {
   return typeof id === 'number' ? count : id.replace(/\d+$/, String(count));
+}
+
+export function aliasFor(id: Key, seed: string): Key {
+  return withCount(
+    id,
+    FIRST_ALIAS + [...seed].reduce((sum, char) => (sum * 131 + char.charCodeAt(0)) % FIRST_ALIAS, 0),
+  );
+}
+
+/** Whether a counter of a collection of this size may have got so far, unlike 'isbn-9780140'. */
+export function isWithinReach(id: Key, size: number): boolean {
+  return countOf(id) <= MAX_SPARSENESS * (size + SPARE_ITEMS);
 }
 
 /** Whether a field such as `nextId`, at the top of the data or of a slice, has just given out this count. */

@@ -3,8 +3,9 @@
  * at the rank of existing data: they add only what is missing, and hand the rest back.
  */
 import { isBranch, type Key } from '../layer/values.ts';
+import { countOf, isCounted, isWithinReach, withCount } from './counted-ids.ts';
 import { addressOf, agrees, hasOnlySamples, isAlive, lineOf, pathOf, Rank, type TreeNode } from './tree-node.ts';
-import { SAMPLE, type Step, type Tree } from './tree.ts';
+import { Hint, type Step, type Tree } from './tree.ts';
 
 /** Nobody else makes an item with such a key. */
 const RANDOM_KEY = /^\d+(~|\+|\^+[^^=])/;
@@ -31,9 +32,17 @@ export function withoutCreations(steps: readonly Step[]): Edit {
 /**
  * Finds the creations among the steps of one edit. The first value of a counter becomes an increment.
  * @param tree has not had the steps
+ * @param hidden the addresses of the data that the store has been given, and does not show
  */
-export function withCreations(tree: Tree, steps: readonly Step[], counters: Patterns): Edit {
-  const found = newPlaces(tree, steps);
+export function withCreations(
+  tree: Tree,
+  given: readonly Step[],
+  counters: Patterns,
+  hidden: ReadonlySet<string>,
+): Edit {
+  // Only an edit can reuse the id of a removed record, as `max + 1` does.
+  const steps = given.map((step) => withHintIfReused(tree, step));
+  const found = newPlaces(tree, steps, hidden);
   const codes = Array.from(found.keys(), ([, , , code]) => code);
   if (!codes.some(isBranchCode)) return withoutCreations(steps);
   const records = codes.reduce<number>((sum, code) => sum + recordsIn(code), 0);
@@ -47,11 +56,31 @@ export function withCreations(tree: Tree, steps: readonly Step[], counters: Patt
     const line = found.get(step)?.line ?? (areSamples ? lineOfDefault(tree, step) : undefined);
     if (line === undefined) return [step];
     const [[verb, address, key, code, after = 'end'] = step, ...adds] = (addsUp && counted.get(step)) || [];
-    const creation: Step = areSamples ? [verb, address, key, code, after, SAMPLE] : [verb, address, key, code, after];
+    const creation: Step = [
+      verb,
+      address,
+      key,
+      code,
+      after,
+      ...(areSamples ? [Hint.sample] : []),
+      ...countHint(tree, step, areSamples),
+    ];
     creations.set(creation, line);
     return [creation, ...adds];
   });
   return { steps: all, creations };
+}
+
+/** For a put of a record into a map, under its id, if that may be from a counter. */
+export function countHint(tree: Tree, [verb, address, key, code]: Step, mayBeDefault: boolean): string[] {
+  if (verb !== 'put' || !isCounted(key) || !isBranchCode(code) || code[0] !== 'object') return [];
+  const map = tree.nodes.get(address);
+  const hasKeyAsId = code.some((part, at) => at % 2 === 1 && part === 'id' && String(code[at + 1]) === String(key));
+  if (map?.kids === undefined || map.kind === 'list' || !hasKeyAsId) return [];
+  const count = countOf(key);
+  // `max + 1` counts on from an id that has been replaced.
+  const isNext = tree.child(map, withCount(key, count - 1)) !== undefined || isWithinReach(key, map.kids.length);
+  return isNext ? [mayBeDefault || count <= 1 ? Hint.countedDefault : Hint.counted] : [];
 }
 
 /**
@@ -67,7 +96,7 @@ export function byRank(tree: Tree, { steps, creations }: Edit): { created: Step[
     const [verb, address, key, , after] = step;
     const line = creations.get(step);
     if (line === undefined || line.some((one) => touched.has(one))) {
-      edited.push(line === undefined ? step : [verb, address, key, step[3], after]);
+      edited.push(step);
       if (creations.size === 0) continue;
       touched.add(tree.targetOf(step));
       if (verb === 'move' || verb === 'put' || verb === 'add') reordered.add(verb === 'move' ? key : address);
@@ -80,7 +109,7 @@ export function byRank(tree: Tree, { steps, creations }: Edit): { created: Step[
 }
 
 /** The puts at an address that a friend can make, too, and at which this device has seen no data. */
-function newPlaces(tree: Tree, steps: readonly Step[]): Map<Step, Place> {
+function newPlaces(tree: Tree, steps: readonly Step[], hidden: ReadonlySet<string>): Map<Step, Place> {
   const found = new Map<Step, Place>();
   const created = new Map<string, Place>();
   for (const step of steps) {
@@ -89,13 +118,20 @@ function newPlaces(tree: Tree, steps: readonly Step[]): Map<Step, Place> {
     if (parent === undefined || (parent.isList && RANDOM_KEY.test(String(key)))) continue;
     const target = addressOf(address, key as Key);
     const old = tree.nodes.get(target);
-    if (old !== undefined && !isDefaultLeaf(old)) continue;
+    // An edit of an older copy may not have seen what the tree has.
+    if (old !== undefined && (!isAlive(old) || hidden.has(target))) continue;
     const path = [...parent.path, parent.isList ? '*' : String(key)];
     const place = { line: [...parent.line, target], path, isList: Array.isArray(code) && code[0] === 'list' };
     found.set(step, place);
     created.set(target, place);
   }
   return found;
+}
+
+function withHintIfReused(tree: Tree, step: Step): Step {
+  const hint = countHint(tree, step, false);
+  const old = hint.length > 0 ? tree.nodes.get(tree.targetOf(step)) : undefined;
+  return old === undefined || isAlive(old) ? step : [...step, ...hint];
 }
 
 function placeOf(node: TreeNode | undefined): Place | undefined {

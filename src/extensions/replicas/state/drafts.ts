@@ -69,20 +69,18 @@ export class Drafts {
 
   /**
    * @param starts create counters. They are logged as defaults, so two devices that fill in one count it once
-   * @param mayCreate false for steps that are meant to overwrite
+   * @param hidden as for `withCreations`. Absent for steps that are meant to overwrite
    * @returns the inverses of the steps
    * @throws Invalid, or HearsayError `HEARSAY_OVERLOADED`
    */
-  add(steps: readonly Step[], starts: readonly Step[] = [], mayCreate = false): Inverse[] {
+  add(steps: readonly Step[], starts: readonly Step[] = [], hidden?: ReadonlySet<string>): Inverse[] {
     const { log, local, counters, port } = this.#parts;
     port.expectRoom();
     const { tree, defaults } = local.forChange(log.tip);
     if (starts.length > 0) applyChange(tree, this.#parts.schemas, changeText(Rank.default, starts));
-    const plain = { ...withoutCreations(steps), starts, defaults };
-    const edit = mayCreate ? withCreations(tree, steps, counters) : plain;
-    const drafts = (edit.creations.size > 0 && this.#creating(tree, { ...plain, ...edit })) || [
-      this.#draft(tree, plain),
-    ];
+    const edit = hidden ? withCreations(tree, steps, counters, hidden) : withoutCreations(steps);
+    const content = { ...edit, starts, defaults };
+    const drafts = edit.creations.size > 0 ? this.#creating(tree, content, steps) : [this.#draft(tree, content)];
     local.loggedDefaults = defaults?.key ?? local.loggedDefaults;
     for (const draft of drafts) {
       log.propose(draft.change);
@@ -132,8 +130,8 @@ export class Drafts {
     this.#isTyping = true;
   }
 
-  /** `undefined` if a schema accepts the creations only together with the other steps. */
-  #creating(tree: Tree, content: Content): Draft[] | undefined {
+  /** @param plain serve in their place if a schema accepts the creations only together with the other steps */
+  #creating(tree: Tree, content: Content, plain: readonly Step[]): Draft[] {
     const mark = tree.journal.length;
     try {
       if (fitsOneChange(linesOf(tree, content))) return [this.#draft(tree, content)];
@@ -142,7 +140,7 @@ export class Drafts {
     } catch (error) {
       if (!(error instanceof Invalid)) throw error;
       tree.undo(mark);
-      return undefined;
+      return [this.#draft(tree, { ...content, ...withoutCreations(plain) })];
     }
   }
 

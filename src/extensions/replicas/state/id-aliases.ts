@@ -4,6 +4,8 @@
  */
 import { membersOf, type Key } from '../layer/values.ts';
 import {
+  aliasFor,
+  FIRST_ALIAS,
   countedItemOf,
   countedItemsIn,
   countOf,
@@ -16,7 +18,7 @@ import {
 import { freeListTest, isReference, referencesIn } from './id-references.ts';
 import { identityOf } from './identity-of.ts';
 import { idFieldOf } from './matching.ts';
-import { FIRST_ALIAS, namesakesOf, slotAmong, slotAmongLike, slotIn, slotsOf } from './namesakes.ts';
+import { namesakesOf, slotAmong, slotAmongLike, slotIn, slotsOf } from './namesakes.ts';
 import { isAlive, Rank, type TreeNode } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
 
@@ -186,6 +188,5 @@ function aliasesIn(value: unknown, found = new Set<unknown>()): Set<unknown> {
 
 /** The same in each run and tab, so that a stored copy needs no table. */
 function aliasOf({ node, id }: CountedItem): Key {
-  const digits = [...node.address].reduce((sum, char) => (sum * 131 + char.charCodeAt(0)) % FIRST_ALIAS, 0);
-  return withCount(id, FIRST_ALIAS + digits);
+  return aliasFor(id, node.address);
 }

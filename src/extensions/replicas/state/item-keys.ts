@@ -3,11 +3,8 @@
  * key merge.
  */
 import { hash, idOf, membersOf, textOf } from '../layer/values.ts';
-import { countOf, IdOrigin, isCounted, MAX_SPARSENESS } from './counted-ids.ts';
+import { countOf, IdOrigin, isCounted, isWithinReach } from './counted-ids.ts';
 import { lineOf, nameOf, type TreeNode } from './tree-node.ts';
-
-/** A short list may have had this many more items (our choice). */
-const SPARE_ITEMS = 8;
 
 export interface Arrival {
   /** Whether it is existing data, or comes with its list. */
@@ -31,8 +28,8 @@ export function newItemName(list: TreeNode, item: unknown, arrival: Arrival): st
   if (origin !== undefined && !mayBeDefault) return origin + newKey();
   if (origin === IdOrigin.lists && lineOf(list).some(({ parent }) => parent?.kind === 'list'))
     return `${origin}=${content()}`;
-  // Two people may take one "next id". A lone 'isbn-9780140' is none.
-  const mayBeNext = isCounted(id) && (isBrought || !isAlone || countOf(id) <= MAX_SPARSENESS * (length + SPARE_ITEMS));
+  // Two people may take one "next id".
+  const mayBeNext = isCounted(id) && (isBrought || !isAlone || isWithinReach(id, length));
   if (typeof id === 'number' || mayBeNext) return `${nameOf(item)}=${content()}`;
   const areDefaults = !isAlone && wasEmpty && hasText(item);
   return isBrought || isUnique || areDefaults || id !== undefined ? nameOf(item) : `~${newKey()}`;

@@ -16,6 +16,8 @@ export interface DefaultsLine {
 export class LocalTree {
   /** The key of the defaults that this device has logged, or is about to. */
   loggedDefaults: unknown;
+  /** Whether the store had only `initial` at the start. */
+  showsInitial = false;
   readonly #follower: TreeFollower;
   readonly #store: SharedStore;
   readonly #port: ReplicaPort;
@@ -35,7 +37,7 @@ export class LocalTree {
     if (this.#holdsDefaults) return tree;
     this.#defaults = defaultsFor(tree, initial);
     // An app that reads its storage into `initial` has its user's data there.
-    if (this.#defaults.hasDroppedItems && this.loggedDefaults === undefined)
+    if (this.#defaults.hasDroppedItems && this.showsInitial && this.loggedDefaults === undefined)
       this.#port.report({ name: 'state-replaced', reason: 'defaults', previous: copyOf(initial) }, 'defaults');
     if (this.#applyDefaults(tree) && tree.journal.length === 0) this.#heldAt = end.history;
     return tree;

@@ -1,8 +1,9 @@
 /** Different items that have one id from a counter, as opposed to two entries for one film of a catalogue. */
-import { Invalid, type Key } from '../layer/values.ts';
+import { Invalid, membersOf, type Key } from '../layer/values.ts';
 import {
   countedItemsIn,
   countOf,
+  FIRST_ALIAS,
   hasOrigin,
   IdOrigin,
   MAX_SPARSENESS,
@@ -10,11 +11,8 @@ import {
   type CountedItem,
 } from './counted-ids.ts';
 import { addTo } from './matching.ts';
-import { pathOf, type TreeNode } from './tree-node.ts';
+import { pathOf, valueOf, type TreeNode } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
-
-/** Aliases lie beyond any counter, and fit into 31 bits. */
-export const FIRST_ALIAS = 1e9;
 
 /** An id among the items of one list. */
 export function slotIn({ address }: TreeNode, id: Key): string {
@@ -53,7 +51,7 @@ export function namesakesOf(items: readonly CountedItem[]): Map<string, CountedI
     (highest.get(list) ?? Infinity) <= MAX_SPARSENESS * (list.kids?.length ?? 0);
   const areApart = (all: readonly CountedItem[]): boolean =>
     all.some(({ node }) => hasOrigin(node, IdOrigin.list)) ||
-    (new Set(all.map(({ node }) => textsOf(node))).size > 1 && all.some(continuesCount));
+    (new Set(all.map(({ node }) => textsOf(valueOf(node)))).size > 1 && all.some(continuesCount));
   return new Map([...bySlot].filter(([, all]) => all.length > 1 && areApart(all)));
 }
 
@@ -81,8 +79,8 @@ export function expectUnambiguous(tree: Tree, steps: readonly Step[], groups: re
   }
 }
 
-function textsOf({ kids = [] }: TreeNode): string {
-  return JSON.stringify(kids.flatMap(({ value }) => (typeof value === 'string' ? value : [])));
+export function textsOf(record: unknown): string {
+  return JSON.stringify(membersOf(record).flatMap(([, field]) => (typeof field === 'string' ? field : [])));
 }
 
 function normalOf(id: Key): string {

@@ -29,10 +29,10 @@ import { IdAliases } from './id-aliases.ts';
 import { Reversal, type Inverse } from './inverse.ts';
 import { LocalTree } from './local-tree.ts';
 import { historyOf, inversesOf, stateBefore, type Inverted } from './log-reader.ts';
+import { LostCreations } from './lost-creations.ts';
 import { expectUnambiguous, namesakesIn } from './namesakes.ts';
 import { present, shallowCopy } from './present.ts';
 import { Rebuilder } from './rebuilder.ts';
-import { SampleReplacer } from './sample-replacer.ts';
 import type { SharedStore } from './shared-store.ts';
 import { StateStart, type Progress } from './state-start.ts';
 import { TreeFollower, type Problem, type Refusal, type StateChange, type TreeSnapshot } from './tree-follower.ts';
@@ -80,7 +80,7 @@ export class StateReplica implements Replica<Snapshot> {
   readonly #author: Author;
   readonly #undos = new UndoStack();
   readonly #aliases = new Map<string, string>();
-  readonly #samples = new SampleReplacer();
+  readonly #lost: LostCreations;
   readonly #accepted = new Set<string>();
   /** Until `attach`. */
   #start: StateStart | undefined;
@@ -126,6 +126,17 @@ export class StateReplica implements Replica<Snapshot> {
       version: versions.current,
       port,
       refuse: (error) => this.#refuse(error),
+    });
+    this.#lost = new LostCreations({
+      log,
+      port,
+      versions,
+      logged: () => this.#rebuilder.replay().changes,
+      handBack: ({ note: { address, path, value } }) => {
+        const node = this.#follower.tree.nodes.get(address);
+        if (node !== undefined && isSame(node, value)) return;
+        port.report({ name: 'call-rejected', reason: 'superseded', path, value, previous: this.#copyOfStore() });
+      },
     });
     const undos = this.#undos;
     this.history = {
@@ -295,13 +306,14 @@ export class StateReplica implements Replica<Snapshot> {
     const sends = (): boolean => this.#drafts.isDue(mayHold);
     const shows = (): boolean => sends() || this.#isStale || this.#shown.history !== this.log.tip.history;
     if (!isScheduled || this.#isEdited || this.#baseline !== undefined || shows()) this.#capture();
+    const shown = this.#shown;
     if (shows()) {
       // This may throw, so it comes before the tree moves.
       const old = this.#store.get();
       if (sends()) this.#drafts.send();
       this.#show(old);
     }
-    if (this.#samples.isDue) this.#replaceSamples();
+    if (this.#lost.isDue) this.#mendCreations(shown);
     this.#previous = undefined;
     if (this.#hasNewer && !this.#isOutdated) this.#port.report({ name: 'outdated' });
     this.#isOutdated ||= this.#hasNewer;
@@ -382,10 +394,10 @@ export class StateReplica implements Replica<Snapshot> {
    */
   #share(seen: Entry<StateChange>, read: () => unknown, before?: unknown, isEcho?: (tree: Tree) => boolean): void {
     try {
-      const { tree } = this.#follower;
-      const unseen = before === undefined ? undefined : changedBy(this.#goBackTo(before), tree);
-      const namesakes = before === undefined ? this.#ids.namesakes : namesakesIn(tree);
+      const unseen = before === undefined ? undefined : changedBy(this.#goBackTo(before), this.#follower.tree);
+      const namesakes = before === undefined ? this.#ids.namesakes : namesakesIn(this.#follower.tree);
       const found = this.#diff(read(), { maxWork: MAX_CHANGE_WORK, ids: this.#ids });
+      const { tree } = this.#follower;
       const edit = found.filter(([verb, address]) => verb !== 'remove' || unseen?.has(address) !== true);
       if (edit.length === 0) return;
       if (isEcho?.(tree) === true) return this.#dropEcho();
@@ -400,7 +412,7 @@ export class StateReplica implements Replica<Snapshot> {
       const inverses = this.#drafts.add(
         withDigests(steps, () => this.#local.at(seen)),
         starts,
-        true,
+        new Set(this.#unshared.flatMap(([verb, address]) => (verb === 'remove' ? address : []))),
       );
       this.#undos.edited(inverses, this.#port.now(), currentComposition());
     } catch (thrown) {
@@ -408,11 +420,10 @@ export class StateReplica implements Replica<Snapshot> {
     }
   }
 
-  #replaceSamples(): void {
+  #mendCreations(shown: Entry<StateChange>): void {
     this.#leave();
     try {
-      const steps = this.#samples.stepsIn(this.#local.at(this.log.tip));
-      if (steps.length > 0) this.#drafts.add(steps);
+      this.#lost.mend(this.#local.at(this.log.tip), shown, (steps) => this.#drafts.add(steps));
       this.#drafts.send();
     } catch (thrown) {
       this.#refuse(thrown);
@@ -564,9 +575,8 @@ export class StateReplica implements Replica<Snapshot> {
     }
     const { reason, path, value, address } = problem;
     const key = reason === 'superseded' ? `${id} ${address}` : id;
-    if (reason === 'sample') {
-      if (isMine) this.#samples.note(address, value);
-    } else if (reason === 'duplicate-id') port.report({ name: reason, reason, path, value, detail: DUPLICATE_ID }, id);
+    if (isMine && this.#lost.note(id, problem)) return;
+    if (reason === 'duplicate-id') port.report({ name: reason, reason, path, value, detail: DUPLICATE_ID }, id);
     else if (reason === 'text' || reason === 'counter' || reason === 'removed')
       port.report({ name: 'state-replaced', ...peer, reason, path, previous: value, value: id }, `${id} ${address}`);
     else if (isMine) port.report({ name: 'call-rejected', reason, path, value, previous: this.#copyOfStore() }, key);

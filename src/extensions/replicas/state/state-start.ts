@@ -7,7 +7,7 @@ import type { Entry } from '../layer/change-log.ts';
 import { publicError, type ReplicaPort } from '../layer/replica.ts';
 import type { Edit, LogCall } from '../../../base/unsaved.ts';
 import { atOnce } from '../layer/slices.ts';
-import { decode, parse, textOf } from '../layer/values.ts';
+import { decode, hash, parse, textOf } from '../layer/values.ts';
 import { adoptionOf, newFields, outlineOf, type Outline, type Unshared } from './adoption.ts';
 import { applyChange, CHANGE_FORMAT, defaultsFor, stamped } from './changes.ts';
 import { isSame } from './comparison.ts';
@@ -76,7 +76,7 @@ export class StateStart {
     const all = { initial: this.#store.initial, held: this.held };
     const [now, before] = [outlineOf(all.initial), port.read('fields') as Outline | undefined];
     // Release 0.12 took such items for defaults, and logged them only with a first edit.
-    const isUnlogged = this.#store.hasInferredItems && tree.root === undefined;
+    const isUnlogged = this.#store.inferred !== undefined && tree.root === undefined;
     if (JSON.stringify(now) === JSON.stringify(before) && !isUnlogged) return;
     let data = this.#isFirst
       ? undefined
@@ -116,9 +116,12 @@ export class StateStart {
       return changesData(tree, bring(previous)) && textOf(persisted) !== textOf(previous);
     };
     // A copy that only lacks what arrived while the app was closed loses nothing.
+    const text = textOf(previous);
+    local.showsInitial = text === textOf(this.#store.initial);
     const isKnown =
+      this.#isAsAtFirst(text) ||
       this.#isFirst ||
-      textOf(previous) === textOf(this.#store.initial) ||
+      local.showsInitial ||
       (!this.#mayHaveOtherForm && this.#leftOff && !differsAt(this.#leftOff));
     if (isKnown) {
       local.at(this.#log.tip);
@@ -126,6 +129,15 @@ export class StateStart {
     } else if (differsAt(this.#log.tip)) this.#handBack(previous, rebuilder);
     for (const path of this.#store.unknownPaths) this.#port.report({ name: 'unknown-path', path });
     for (const event of this.#store.takeWarnings(true)) this.#port.report(event);
+  }
+
+  /** Whether the store has the initial state whose items an earlier start has dealt with. */
+  #isAsAtFirst(text: string): boolean {
+    const { inferred } = this.#store;
+    if (inferred === undefined) return false;
+    const first = this.#port.read('inferred');
+    if (first === undefined) this.#port.write('inferred', inferred);
+    return hash(text) === (first ?? inferred);
   }
 
   #handBack(previous: unknown, rebuilder: Rebuilder): void {

@@ -36,17 +36,38 @@ const VERBS: readonly unknown[] = ['put', 'set', 'add', 'zero', 'move', 'remove'
 export const TOO_MUCH_WORK = 'The change takes too much work. Make it in smaller parts.';
 const TOO_DEEP = `The state nests deeper than ${MAX_VALUE_DEPTH} levels.`;
 
-/** Follows the arguments of a step that writes a default. Every release ignores it in what it applies. */
-export const SAMPLE = 'sample';
+/** These may follow the arguments of a creation. They decide which notes it gets, and never what it does. */
+export const Hint = {
+  /** It writes a default. */
+  sample: 'sample',
+  /** Its record's key in a map is an id from a counter, so no other record is the same. */
+  counted: 'counted',
+  /** Likewise, but a record that began with the same texts is the same. */
+  countedDefault: 'counted-default',
+} as const;
 
 export type Step = readonly [verb: string, address: string, ...rest: unknown[]];
 export type Undo = () => void;
 
 /** A step that did not take effect as its author meant it, or that destroyed what its author had not seen. */
 export interface Note {
-  /** `sample`: as `superseded`, but by a sample, which the author should now replace. */
+  /**
+   * `sample`: as `superseded`, but by a sample, which the author should now replace. Those with
+   * `taken`: a creation with a hint of a counted id has met another record.
+   */
   readonly reason:
-    'gone' | 'cycle' | 'superseded' | 'sample' | 'duplicate-id' | 'text' | 'counter' | 'removed' | 'misplaced';
+    | 'gone'
+    | 'cycle'
+    | 'superseded'
+    | 'sample'
+    | 'taken'
+    | 'taken-default'
+    | 'taken-again'
+    | 'duplicate-id'
+    | 'text'
+    | 'counter'
+    | 'removed'
+    | 'misplaced';
   readonly address: string;
   readonly path: string;
   readonly value: unknown;
@@ -70,7 +91,9 @@ export class Tree {
   writes: Write[] = [];
   notes: Note[] = [];
   #rank: Rank = Rank.edit;
+  /** Both are of the current step. */
   #isSample = false;
+  #isTaken = false;
   #workLeft = 0;
   /** The text that the current change typed into nodes that are gone. */
   #lostText = '';
@@ -115,8 +138,9 @@ export class Tree {
   /** @throws Invalid, after which the caller undoes the change */
   step(step: unknown): void {
     need(Array.isArray(step) && VERBS.includes(step[0]), 'A step is unknown.', 'unknown-format');
-    const [verb, address, key, code, after, hint] = step as unknown as Step;
-    this.#isSample = hint === SAMPLE && this.#rank === Rank.adopted;
+    const [verb, address, key, code, after] = step as unknown as Step;
+    const hints = step.length > 5 ? step.slice(5) : undefined;
+    this.#isSample = this.#rank === Rank.adopted && hints?.includes(Hint.sample) === true;
     need(typeof address === 'string', 'An address is malformed.');
     const putsRoot = verb === 'put' && key === 'state' && Array.isArray(code) && isBranch(code[0]);
     need(address !== '' || putsRoot, 'The root cannot be replaced.');
@@ -129,6 +153,7 @@ export class Tree {
     if (node?.kids === undefined || !this.#reach(node)) return this.#note('gone', node, value);
     checkMember(node.kind, key, value);
     need(node.kind !== 'object' || value !== undefined, 'A field has no value.');
+    this.#isTaken = hints !== undefined && this.#noteIfTaken(this.child(node, key), value, hints);
     if (verb === 'put') this.#put(node, key, value, after);
     else this.#update(verb, node, key, value, after);
   }
@@ -214,7 +239,17 @@ export class Tree {
     if (!isStart && !isSame(old, given)) this.#noteSuperseded(old, given);
   }
 
+  #noteIfTaken(old: TreeNode | undefined, value: unknown, hints: readonly unknown[]): boolean {
+    const reason = hints.includes(Hint.counted) ? 'taken' : hints.includes(Hint.countedDefault) && 'taken-default';
+    if (!reason || old === undefined || old.rank === Rank.default || idOf(value) === undefined) return false;
+    // An edit may put a record where it has seen a tombstone.
+    if (this.#rank !== Rank.adopted && !isAlive(old)) return false;
+    this.#noteLoss(this.#rank === Rank.adopted ? reason : 'taken-again', old, value);
+    return true;
+  }
+
   #noteSuperseded(old: TreeNode, given: unknown): void {
+    if (this.#isTaken) return;
     const isBySample = isGone(old) ? isRemovedSample(old) : old.isSample && isAlive(old);
     this.#noteLoss(isBySample && !this.#isSample ? 'sample' : 'superseded', old, given);
   }

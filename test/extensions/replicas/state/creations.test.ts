@@ -97,6 +97,26 @@ test('a creation of a record that a friend has created and removed is handed bac
   ).toEqual({ milk: { n: 2 } });
 });
 
+test('a creation from before the start overwrites nothing that the log has', () => {
+  const ann = new StoreDevice('ann', { days: {} }).edit((s) => (s.days.monday = { mood: 'ann' }));
+  const { disk } = new StoreDevice('bob', { days: {} });
+  disk.log = ann.disk.log;
+  const bob = new StoreDevice('bob', { days: {} }, { disk, early: (s) => (s.days.monday = { mood: 'bob' }) });
+  expect([merged(ann, bob).days, bob.events]).toMatchObject([{ monday: { mood: 'ann' } }, [{ value: 'bob' }]]);
+});
+
+test('a creation replaces a record that the store hides', () => {
+  const filter: Edit = ({ days }) => ({ days: days.monday?.isOver ? {} : days });
+  const ann = new StoreDevice('ann', { days: {} }).edit((s) => (s.days.monday = { isOver: true }));
+  const bob = new StoreDevice('bob', { days: {} }, { filter }).take(ann.disk.log);
+  expect(
+    merged(
+      bob.edit((s) => (s.days.monday = { isOver: false })),
+      ann,
+    ).days.monday,
+  ).toEqual({ isOver: false });
+});
+
 test('a first vote is one entry of the history, and an undo or a revert takes all of it back', async () => {
   const ann = new StoreDevice('ann', { films: {} }, { counters }).edit(vote);
   const [first, ...rest] = await ann.past.history();

@@ -69,6 +69,19 @@ describe('with names alone, the items of the initial state', () => {
     expect(await run('discard')).toEqual([['his'], ['his']]);
   });
 
+  test('give no event at the next start of a store that persists nothing', async () => {
+    const { ann, run, world } = await pairIn('among friends');
+    const names: string[] = [];
+    for (const card of ['first', 'second']) {
+      const store = createStore(() => ({ cards: ['sample'] }));
+      const app = await run(ann, withGossip(store, { state: zustandState(['cards']), hops: 1, existing: 'share' }));
+      app.events$.subscribe(({ name }) => names.push(name));
+      store.setState(({ cards }) => ({ cards: [...cards, card] }));
+      await world.until(app.close());
+    }
+    expect(names).toEqual([]);
+  });
+
   test('are left out, except for cells without text and fixed columns', () => {
     const [card, fixed] = [{ id: 'c0ffee-1' }, { board: [[null, 7, '']], order: ['todo'], theme: { font: 'serif' } }];
     const initial = {
