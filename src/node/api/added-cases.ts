@@ -96,8 +96,9 @@ export type ExtensionEventName =
   | 'call-rejected'
   /**
    * Stores: Two records at `path` show the `id` in `value`, since [no alias can part
-   * them](../../../docs/extensions/stores/reference.md#ids-from-a-counter). If a creation has overwritten a record, as
-   * those of release 0.12 do, `value` is that record.
+   * them](../../../docs/extensions/stores/reference.md#ids-from-a-counter). If a creation has overwritten a record,
+   * `value` is that record. With the reason `renumbered`, the user's record in a map had the id `previous`, and has the
+   * id `value` now.
    */
   | 'duplicate-id'
   /**

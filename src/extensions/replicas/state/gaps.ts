@@ -4,9 +4,8 @@
  */
 import { decode, Invalid, isBranch, kindOf, parse } from '../layer/values.ts';
 import { isDefaultsLine, linesOf } from './changes.ts';
-import type { Problem } from './tree-follower.ts';
 import { addressOf, keyedMembers } from './tree-node.ts';
-import type { Step, Tree } from './tree.ts';
+import type { Note, Step, Tree } from './tree.ts';
 
 /** Every checkpoint has them (our choice). */
 const MAX_UNBORN = 1_024;
@@ -19,7 +18,7 @@ const WRITING_VERBS: readonly unknown[] = ['put', 'set', 'add', 'zero'];
 export type Gaps = 'found' | 'unknowable' | readonly string[];
 
 /** @param tree has had the change, which met these problems */
-export function gapsAfter(before: Gaps, tree: Tree, text: string, problems: readonly Problem[]): Gaps {
+export function gapsAfter(before: Gaps, tree: Tree, text: string, problems: readonly (Note | Invalid)[]): Gaps {
   const flattened = tree.flattened.splice(0);
   if (typeof before === 'string') return before;
   const isWhole = problems.length === 0 && !isDefaultsLine(text);
