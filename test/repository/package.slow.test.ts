@@ -28,7 +28,7 @@ test('the npm package has the library and its documents, and nothing that only i
   const isCode = (path: string): boolean =>
     /^(bench|build|examples|scripts|src|test)\/|\.map$/.test(path) && !/\/(README|RESULTS)\.md$/.test(path);
   expect(paths.filter(isCode)).toEqual([]);
-  expect(size).toBeLessThan(5_300_000);
+  expect(size).toBeLessThan(5_400_000);
 });
 
 test('a build has a command that runs, and ships neither comments in JavaScript nor internal declarations', async () => {

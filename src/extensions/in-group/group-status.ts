@@ -101,7 +101,7 @@ export class GroupStatus {
       ...(this.#group.isReader && { isReadOnly: true }),
       ...(isKeeperAway(shell) && { isKeeperAway: true }),
       ...(isKeeperAway(shell) && shell.port.keepers.hasClockSkew && { hasClockSkew: true }),
-      ...this.#host.run?.flags,
+      ...this.#host.flags,
       ...this.#events.status,
       ...storageFlags(),
     };

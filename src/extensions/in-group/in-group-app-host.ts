@@ -107,6 +107,11 @@ export class InGroupAppHost {
     };
   }
 
+  /** Further fields of the app's status. */
+  get flags(): object | undefined {
+    return this.run?.flags;
+  }
+
   /** The number of this device's messages that have yet to enter the group's log. */
   get unlogged(): number {
     const queued = this.#host.agent(this.#view.agent)?.runner.ownTasks ?? 0;

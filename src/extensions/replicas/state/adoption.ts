@@ -7,7 +7,7 @@ import { countHint } from './creations.ts';
 import { changesData, diff } from './diff.ts';
 import type { SharedStore } from './shared-store.ts';
 import { Rank, type TreeNode } from './tree-node.ts';
-import { MAX_CHANGE_WORK, Tree } from './tree.ts';
+import { MAX_CHANGE_WORK, Tree, type Step } from './tree.ts';
 
 type Data = Record<string, unknown>;
 

@@ -161,7 +161,7 @@ function recordsIn(code: unknown): number {
   return members.reduce<number>((sum, member) => sum + recordsIn(member), Number(isRecord));
 }
 
-/** A put with 0 for each counter, and their increments. An inner list is left alone: its items' keys show their content. */
+/** A put with 0 for each counter, and their increments. An inner list stays, since its keys show its content. */
 function withoutCounts([verb, parent, key, value, after]: Step, place: Place, counters: Patterns): Step[] {
   const adds: Step[] = [];
   const clear = (code: unknown, address: string, name: Key, path: readonly string[]): unknown => {

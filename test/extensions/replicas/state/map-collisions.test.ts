@@ -108,11 +108,12 @@ describe.each<[string, (count: number) => string | number]>([
       for (let turn = 0; turn < 24; turn += 1) {
         const one = all[random.below(3)]!;
         const own = [...wanted.keys()].filter((text) => text.startsWith(one.name));
-        const [text = '', act] = [own[random.below(own.length || 1)], own.length === 0 ? 0 : random.below(5)];
-        if (act < 2) wanted.set(`${one.name} ${turn}`, 0) && one.edit(add(`${one.name} ${turn}`));
-        else if (act === 2) wanted.set(text, 1) && one.edit(finish(text));
-        else if (act === 3) wanted.delete(text) && one.edit(remove(text));
-        else settled(...all);
+        const [mine = '', act] = [own[random.below(own.length || 1)], own.length === 0 ? 0 : random.below(5)];
+        const [text, edit] = act < 2 ? [`${one.name} ${turn}`, add] : [mine, act === 2 ? finish : remove];
+        if (act === 4) settled(...all);
+        else one.edit(edit(text));
+        if (act < 3) wanted.set(text, Number(act === 2));
+        if (act === 3) wanted.delete(text);
       }
       const board = [0, 1].map((column) =>
         [...wanted]
