@@ -48,7 +48,8 @@ export function withCreations(
   const records = codes.reduce<number>((sum, code) => sum + recordsIn(code), 0);
   // So an app fills a store that it finds empty.
   const areSamples = records > 1 && tree.root !== undefined && hasOnlySamples(tree.root);
-  const counted = new Map([...found].map(([step, place]) => [step, withoutCounts(step, place, counters)]));
+  const counting = counters.length === 0 ? [] : [...found];
+  const counted = new Map(counting.map(([step, place]) => [step, withoutCounts(step, place, counters)]));
   // A sample's 12 likes are nobody's votes.
   const addsUp = !areSamples || [...counted.values()].every(([, ...adds]) => adds.every((add) => add[3] === 1));
   const creations = new Map<Step, readonly string[]>();
@@ -73,10 +74,17 @@ export function withCreations(
 
 /** For a put of a record into a map, under its id, if that may be from a counter. */
 export function countHint(tree: Tree, [verb, address, key, code]: Step, mayBeDefault: boolean): string[] {
-  if (verb !== 'put' || !isCounted(key) || !isBranchCode(code) || code[0] !== 'object') return [];
+  if (
+    verb !== 'put' ||
+    tree.nodes.get(address)?.kind === 'list' ||
+    !isCounted(key) ||
+    !isBranchCode(code) ||
+    code[0] !== 'object'
+  )
+    return [];
   const map = tree.nodes.get(address);
   const hasKeyAsId = code.some((part, at) => at % 2 === 1 && part === 'id' && String(code[at + 1]) === String(key));
-  if (map?.kids === undefined || map.kind === 'list' || !hasKeyAsId) return [];
+  if (map?.kids === undefined || !hasKeyAsId) return [];
   const count = countOf(key);
   // `max + 1` counts on from an id that has been replaced.
   const isNext = tree.child(map, withCount(key, count - 1)) !== undefined || isWithinReach(key, map.kids.length);

@@ -134,7 +134,8 @@ export class Drafts {
   #creating(tree: Tree, content: Content, plain: readonly Step[]): Draft[] {
     const mark = tree.journal.length;
     try {
-      if (fitsOneChange(linesOf(tree, content))) return [this.#draft(tree, content)];
+      const hasDefaults = content.defaults !== undefined || content.starts.length > 0;
+      if (!hasDefaults || fitsOneChange(linesOf(tree, content))) return [this.#draft(tree, content)];
       const defaults = this.#draft(tree, { ...content, ...withoutCreations([]) });
       return [defaults, this.#draft(tree, { ...content, starts: [], defaults: undefined })];
     } catch (error) {
