@@ -98,7 +98,10 @@ export class LostCreations {
 
   #replay(): VersionReplay {
     const { log, logged, versions, port } = this.#parts;
-    const changes = [...logged()];
+    // Under `pass`, only the session knows its own changes.
+    const changes = logged().map((one) =>
+      port.isOwn(one.id) ? { ...one, context: { ...one.context, isMine: true } } : one,
+    );
     const known = new Set(changes.map(({ id }) => id));
     for (const { change } of pathTo(log.tip, (history) => history === log.settled.history).rest) {
       if (change === undefined || known.has(change.id)) continue;

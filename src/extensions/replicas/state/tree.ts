@@ -244,7 +244,9 @@ export class Tree {
     if (!reason || old === undefined || old.rank === Rank.default || idOf(value) === undefined) return false;
     // An edit may put a record where it has seen a tombstone.
     if (this.#rank !== Rank.adopted && !isAlive(old)) return false;
-    this.#noteLoss(this.#rank === Rank.adopted ? reason : 'taken-again', old, value);
+    if (reason === 'taken-default' && isAlive(old) && isSame(old, value)) return false;
+    // Without a bound other than the change's size, since a record without its note would be lost.
+    this.notes.push(noteOf(this.#rank === Rank.adopted ? reason : 'taken-again', old, value));
     return true;
   }
 

@@ -92,6 +92,15 @@ describe.each<[string, (count: number) => string | number]>([
     expect(bob!.told('call-rejected')).toEqual([]);
   });
 
+  test('existing data of 300 records each all stay', () => {
+    const both = ['ann', 'bob'].map((name) => {
+      const held = structuredClone(EMPTY);
+      for (let count = 0; count < 300; count += 1) add(`${name} ${count}`)(held);
+      return new StoreDevice(name, EMPTY, { held });
+    });
+    expect(new Set(boardOf(settled(...both))[0]).size).toBe(600);
+  });
+
   test('a record goes back to its author if a schema refuses the new id', () => {
     const [ann, bob] = friends({ schemas: { 'tasks.*.id': z.coerce.string().max(6) } });
     expect(boardOf(settled(ann.edit(add('ann')), bob.edit(add('bob'))))).toEqual([['ann', 'shared'], []]);
