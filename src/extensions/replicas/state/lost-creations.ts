@@ -60,16 +60,19 @@ export class LostCreations {
     const collisions = this.#takeCollisions(tree);
     this.#toSamples.clear();
     const seen = new Set(pathTo(shown, () => false).rest.flatMap(({ change }) => change?.id ?? []));
-    const { steps = [], renumberings = [] } =
-      collisions.length === 0
-        ? {}
-        : part({ tree, replay: this.#replay(), version: versions.current, seen }, collisions);
+    const {
+      steps = [],
+      renumberings = [],
+      equal = [],
+    } = collisions.length === 0
+      ? {}
+      : part({ tree, replay: this.#replay(), version: versions.current, seen }, collisions);
     const paths = renumberings.map(({ node }) => pathOf(node).join('.'));
-    const parted = new Set<string>();
+    const kept = new Set(equal);
     try {
       if (samples.length + steps.length > 0) edit([...samples, ...steps]);
       for (const [at, { node, id, newId }] of renumberings.entries()) {
-        parted.add(node.address);
+        kept.add(node.address);
         port.report({
           name: 'duplicate-id',
           reason: 'renumbered',
@@ -80,7 +83,7 @@ export class LostCreations {
         });
       }
     } finally {
-      for (const collision of collisions) if (!parted.has(collision.note.address)) handBack(collision);
+      for (const collision of collisions) if (!kept.has(collision.note.address)) handBack(collision);
     }
   }
 

@@ -5,7 +5,7 @@
  */
 import { groupBy } from '../../../base/util/group-by.ts';
 import { atOnce } from '../layer/slices.ts';
-import { encode, hash, type Key } from '../layer/values.ts';
+import { encode, hash, membersOf, textOf, type Key } from '../layer/values.ts';
 import { isSame } from './comparison.ts';
 import { aliasFor } from './counted-ids.ts';
 import { referenceSteps, renumberedValue, type Renumbering } from './map-references.ts';
@@ -24,6 +24,8 @@ export interface Collision {
 export interface Parting {
   readonly steps: readonly Step[];
   readonly renumberings: readonly Renumbering[];
+  /** The addresses of the defaults that both authors have created alike, so that nothing is lost. */
+  readonly equal: readonly string[];
 }
 
 interface Scene {
@@ -38,7 +40,7 @@ interface Scene {
 
 interface Creation {
   readonly change: LoggedChange;
-  readonly texts: string;
+  readonly value: unknown;
 }
 
 /** A creation that has found its address taken by `first`. */
@@ -59,14 +61,17 @@ export function isOpen(tree: Tree, change: string, address: string): boolean {
 export function part(scene: Scene, collisions: readonly Collision[]): Parting {
   const { tree, replay, version, seen } = scene;
   const claims = claimsOf(scene, collisions);
-  const distinct = claims.flatMap(({ address, change, first }) => {
+  const own = claims.flatMap(({ address, change, first }) => {
     const collision = collisions.find((one) => one.change === change.id && one.note.address === address);
-    // Each device may have loaded the same default record.
-    const isDefault = collision?.note.reason === 'taken-default' && first.texts === textsOf(collision.note.value);
-    return collision === undefined || isDefault ? [] : { ...collision, first };
+    return collision === undefined ? [] : { ...collision, first };
   });
+  // Each device may have loaded the same default record.
+  const isDefault = ({ note, first }: (typeof own)[number], formOf = textsOf): boolean =>
+    note.reason === 'taken-default' && formOf(first.value) === formOf(note.value);
+  const distinct = own.filter((one) => !isDefault(one));
+  const equal = own.filter((one) => isDefault(one, withoutLists)).map(({ note }) => note.address);
   const firsts = distinct.map(({ first }) => first.change);
-  if (firsts.length === 0) return { steps: [], renumberings: [] };
+  if (firsts.length === 0) return { steps: [], renumberings: [], equal };
   const hasSeenFirst = firsts.some(({ id }) => seen.has(id));
   const isOurs = (change: LoggedChange): boolean =>
     !firsts.includes(change) && (change.context.isMine || (!hasSeenFirst && seen.has(change.id)));
@@ -92,7 +97,7 @@ export function part(scene: Scene, collisions: readonly Collision[]): Parting {
       ...referenceSteps({ tree, ours, theirs }, one, renumberings),
     ]);
   });
-  return { steps: [...steps, ...replaced.flatMap(tombstoneSteps)], renumberings };
+  return { steps: [...steps, ...replaced.flatMap(tombstoneSteps)], renumberings, equal };
 }
 
 /** In the log's order. A record that an earlier version has made has none, since its changes have other addresses. */
@@ -111,12 +116,17 @@ function claimsOf({ replay, version }: Scene, collisions: readonly Collision[]):
       const first = creations.at(note?.reason === 'taken-again' ? -1 : 0);
       if (note !== undefined && first !== undefined) claims.push({ address, change, first });
       if (node !== undefined && (isAlive(node) ? !past.wasAlive : creations.length === 0))
-        creations.push({ change, texts: textsOf(valueOf(node)) });
+        creations.push({ change, value: valueOf(node) });
       past.wasAlive = isAlive(node);
     }
   };
   atOnce(replay.apply(tree, version, visit));
   return claims;
+}
+
+/** Two creations' lists merge. */
+function withoutLists(record: unknown): string {
+  return textOf(membersOf(record).filter(([, field]) => !Array.isArray(field)));
 }
 
 function renumberingOf({ nodes }: Tree, { change, note }: Collision): Renumbering[] {

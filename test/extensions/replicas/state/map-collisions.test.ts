@@ -92,6 +92,13 @@ describe.each<[string, (count: number) => string | number]>([
     expect(bob!.told('call-rejected')).toEqual([]);
   });
 
+  test('a default that both have loaded is one record, and its later edit is no loss', () => {
+    const [ann, bob] = ['ann', 'bob'].map((name) =>
+      new StoreDevice(name, EMPTY, { clock: name === 'bob' ? 9 : 0 }).edit(add('same')),
+    );
+    expect([boardOf(settled(ann!.edit(finish('same')), bob!)), bob!.events]).toEqual([[[], ['same']], []]);
+  });
+
   test('existing data of 300 records each all stay', () => {
     const both = ['ann', 'bob'].map((name) => {
       const held = structuredClone(EMPTY);
