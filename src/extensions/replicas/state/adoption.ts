@@ -3,7 +3,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { idOf, kindOf, membersOf, textOf } from '../layer/values.ts';
 import { applyChange, changeText, defaultsFor } from './changes.ts';
 import { isSame } from './comparison.ts';
-import { countHint } from './creations.ts';
+import { countHints } from './count-hints.ts';
 import { changesData, diff } from './diff.ts';
 import type { SharedStore } from './shared-store.ts';
 import { Rank, type TreeNode } from './tree-node.ts';
@@ -62,6 +62,7 @@ export function adoptionOf({ initial, held }: Unshared, { existing, atomic, infe
       field: 'existing',
       message: `The store already has data. Set \`existing\` to 'share' to send them to your friends, or to 'discard' to delete them.${inferred ? IF_SAMPLES : ''}`,
     });
-  const hinted = steps.map((step): Step => [...step, ...countHint(tree, step, true)]);
+  const hintsOf = countHints(tree, steps, 'existing');
+  const hinted = steps.map((step): Step => [...step, ...hintsOf(step)]);
   return existing === undefined || steps.length === 0 ? [] : [defaults, changeText(Rank.adopted, hinted)];
 }

@@ -3,7 +3,7 @@
  * at the rank of existing data: they add only what is missing, and hand the rest back.
  */
 import { isBranch, type Key } from '../layer/values.ts';
-import { countOf, isCounted, isWithinReach, withCount } from './counted-ids.ts';
+import { countHints } from './count-hints.ts';
 import { addressOf, agrees, hasOnlySamples, isAlive, lineOf, pathOf, Rank, type TreeNode } from './tree-node.ts';
 import { Hint, type Step, type Tree } from './tree.ts';
 
@@ -40,8 +40,7 @@ export function withCreations(
   counters: Patterns,
   hidden: ReadonlySet<string>,
 ): Edit {
-  // Only an edit can reuse the id of a removed record, as `max + 1` does.
-  const steps = given.map((step) => withHintIfReused(tree, step));
+  const steps = withHintsIfReused(tree, given);
   const found = newPlaces(tree, steps, hidden);
   const codes = Array.from(found.keys(), ([, , , code]) => code);
   if (!codes.some(isBranchCode)) return withoutCreations(steps);
@@ -52,43 +51,17 @@ export function withCreations(
   const counted = new Map(counting.map(([step, place]) => [step, withoutCounts(step, place, counters)]));
   // A sample's 12 likes are nobody's votes.
   const addsUp = !areSamples || [...counted.values()].every(([, ...adds]) => adds.every((add) => add[3] === 1));
+  const hintsOf = countHints(tree, steps, areSamples ? 'samples' : 'edit');
   const creations = new Map<Step, readonly string[]>();
   const all = steps.flatMap((step): readonly Step[] => {
     const line = found.get(step)?.line ?? (areSamples ? lineOfDefault(tree, step) : undefined);
     if (line === undefined) return [step];
     const [[verb, address, key, code, after = 'end'] = step, ...adds] = (addsUp && counted.get(step)) || [];
-    const creation: Step = [
-      verb,
-      address,
-      key,
-      code,
-      after,
-      ...(areSamples ? [Hint.sample] : []),
-      ...countHint(tree, step, areSamples),
-    ];
+    const creation: Step = [verb, address, key, code, after, ...(areSamples ? [Hint.sample] : []), ...hintsOf(step)];
     creations.set(creation, line);
     return [creation, ...adds];
   });
   return { steps: all, creations };
-}
-
-/** For a put of a record into a map, under its id, if that may be from a counter. */
-export function countHint(tree: Tree, [verb, address, key, code]: Step, mayBeDefault: boolean): string[] {
-  if (
-    verb !== 'put' ||
-    tree.nodes.get(address)?.kind === 'list' ||
-    !isCounted(key) ||
-    !isBranchCode(code) ||
-    code[0] !== 'object'
-  )
-    return [];
-  const map = tree.nodes.get(address);
-  const hasKeyAsId = code.some((part, at) => at % 2 === 1 && part === 'id' && String(code[at + 1]) === String(key));
-  if (map?.kids === undefined || !hasKeyAsId) return [];
-  const count = countOf(key);
-  // `max + 1` counts on from an id that has been replaced.
-  const isNext = tree.child(map, withCount(key, count - 1)) !== undefined || isWithinReach(key, map.kids.length);
-  return isNext ? [mayBeDefault || count <= 1 ? Hint.countedDefault : Hint.counted] : [];
 }
 
 /**
@@ -136,10 +109,14 @@ function newPlaces(tree: Tree, steps: readonly Step[], hidden: ReadonlySet<strin
   return found;
 }
 
-function withHintIfReused(tree: Tree, step: Step): Step {
-  const hint = countHint(tree, step, false);
-  const old = hint.length > 0 ? tree.nodes.get(tree.targetOf(step)) : undefined;
-  return old === undefined || isAlive(old) ? step : [...step, ...hint];
+/** Only an edit can reuse the id of a removed record, as `max + 1` does. */
+function withHintsIfReused(tree: Tree, steps: readonly Step[]): Step[] {
+  const hintsOf = countHints(tree, steps, 'edit');
+  return steps.map((step) => {
+    const hints = hintsOf(step);
+    const old = hints.length > 0 ? tree.nodes.get(tree.targetOf(step)) : undefined;
+    return old === undefined || isAlive(old) ? step : [...step, ...hints];
+  });
 }
 
 function placeOf(node: TreeNode | undefined): Place | undefined {

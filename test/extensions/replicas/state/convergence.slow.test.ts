@@ -10,6 +10,7 @@ import { decodeTree, encodeTree } from '../../../../src/extensions/replicas/stat
 import { isGone, valueOf, type TreeNode } from '../../../../src/extensions/replicas/state/tree-node.ts';
 import { Tree } from '../../../../src/extensions/replicas/state/tree.ts';
 import { firstOrFurther } from '../../../support/nightly.ts';
+import { exchange } from '../layer/offline-device.ts';
 import {
   BOARD,
   card,
@@ -82,6 +83,8 @@ function history({ below, pick }: Draw, { initial, edit, adopts, always, atEnd, 
     }
     always?.(one.value);
   }
+  // An author answers a lost creation with an edit.
+  exchange(...all);
   const value = mergedApart(...all, new StoreDevice('newcomer', initial, options));
   // Devices without a past give the same aliases.
   merged(...all.map(({ name, disk }) => new StoreDevice(`${name}2`, initial, options).take(disk.log)));

@@ -142,9 +142,9 @@ describe.each<[string, (count: number) => string | number]>([
   });
 });
 
-test('two entries for one film of a catalogue stay one record', () => {
+test.each([550, 7])('two entries for film %i of a catalogue stay one record', (id) => {
   const both = ['ann', 'bob'].map((name) =>
-    new StoreDevice(name, { films: {} }).edit((s) => (s.films[550] = { id: 550, note: name })),
+    new StoreDevice(name, { films: {} }).edit((s) => (s.films[id] = { id, note: name })),
   );
-  expect(settled(...both).films).toEqual({ 550: { id: 550, note: 'ann' } });
+  expect(settled(...both).films).toEqual({ [id]: { id, note: 'ann' } });
 });
