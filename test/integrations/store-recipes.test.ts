@@ -66,8 +66,12 @@ test.each(Object.entries(APPS))('with the recipe for %s, views follow concurrent
 const UNDOABLE = {
   async zundo(node: HearsayNode) {
     const store = createStore(temporal(() => ({ todos: [] as Todos })));
-    const options = { state: zustandState(['todos']), hops: 1 };
-    const app: StateApp = await recipe('zundo', { store, node, withGossip, options }, 'app', 'async');
+    const amongFriends = {
+      withGossip: (one: object, options: object) => withGossip(one, { ...options, hops: 1 } as never),
+      node: { run: (name: string, agent: never) => node.run(name, agent) },
+      group: undefined,
+    };
+    const app: StateApp = await recipe('zundo', { store, zustandState, ...amongFriends }, 'app', 'async');
     const history = () => store.temporal.getState();
     return {
       app,
