@@ -26,7 +26,12 @@ async function circle(count, body, { inGroup = false, ...options } = {}) {
   const start = async () => {
     const node = await createNode({ dir: mkdtempSync(join(home, 'node-')), listen: 'ws://127.0.0.1:0' });
     const store = createStore(() => ({ body: '', shapes: [0, 1].map((id) => ({ id, x: 0, y: 0 })) }));
-    const shared = withGossip(store, { state: zustandState(['body', 'shapes']), text: ['body'], hops: 1, ...options });
+    const shared = withGossip(store, {
+      state: zustandState(store.getInitialState()),
+      text: ['body'],
+      hops: 1,
+      ...options,
+    });
     const app = await (inGroup ? node.run('app', shared, { in: await node.group('us') }) : node.run('app', shared));
     /** @param {string} text @param {number} at @param {number} [cut] */
     const type = (text, at, cut = 0) =>
