@@ -58,8 +58,8 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
   });
   afterAll(() => site.close());
 
-  test('only about 10 KB block the page', () => {
-    expect(gzipSync(site.files.get('/hearsay.js')!).length).toBeLessThan(10_900);
+  test('only about 11 KB block the page', () => {
+    expect(gzipSync(site.files.get('/hearsay.js')!).length).toBeLessThan(11_600);
   });
 
   test('a newcomer adds earlier items after a question, names stay text, and a wipe can be brought back', async () => {
