@@ -98,7 +98,7 @@ export class LoggedObjectRunner implements GroupRun {
     });
   }
 
-  /** A device that cannot write tries again at its next start. */
+  /** A device that may not write tries again at its next start. An append that fails is not repeated. */
   #tellUndone(bowl: Bowl): readonly Effect[] {
     const told = this.#replica.undone.takeNotice(bowl);
     if (told === undefined) return [];

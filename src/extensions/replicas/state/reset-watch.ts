@@ -20,17 +20,12 @@ export class ResetWatch {
     this.#initial = partOf(initial);
   }
 
-  /** Takes a value that is no reset. */
-  note(value: unknown): void {
-    this.#last = value;
-    this.#kept = keptOf(this.#initial, value);
-  }
-
   /** @returns for a reset, the value before it, unless the store has changed that in place */
   see(value: unknown): { readonly before: unknown } | undefined {
     const last = this.#last;
     const kept = this.#kept;
-    this.note(value);
+    this.#last = value;
+    this.#kept = keptOf(this.#initial, value);
     if (this.#kept <= kept || !isAt(this.#initial, value)) return undefined;
     return { before: keptOf(this.#initial, last) === kept ? last : undefined };
   }
