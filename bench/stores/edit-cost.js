@@ -1,11 +1,13 @@
 /**
  * Compares the CPU time of one edit of a shared store, from the action until it is saved, with that of another build:
  *
- *     npm run bench -- edit-cost --baseline <a built checkout> [--turns 40]
+ *     npm run bench -- edit-cost --baseline <a built checkout> [--processes 6] [--turns 20] [--records 100,5000]
  *
- * Both builds run in this process, each with a directory of its own, and take turns of 50 edits. A figure is the median
- * of the turns' ratios.
+ * Both builds run in one process, each with a directory of its own, and take turns of 50 edits. The compiler's choices
+ * and the order of loading shift all ratios of a process by a few percent. So several processes run, half of them in
+ * each order, and a figure is the median of all their turns. A copy of this build as the baseline shows the noise.
  */
+import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,10 +21,17 @@ import { median } from '../lib/statistics.js';
 /** @typedef {{ id: string | number, title: string, likes: number }} Card */
 
 const { values: flags } = parseArgs({
-  options: { baseline: { type: 'string' }, turns: { type: 'string', default: '40' } },
+  options: {
+    baseline: { type: 'string' },
+    processes: { type: 'string', default: '6' },
+    turns: { type: 'string', default: '20' },
+    records: { type: 'string', default: '100,5000' },
+    child: { type: 'string' },
+  },
 });
 if (flags.baseline === undefined) throw new Error('Name a built checkout with --baseline.');
-const [EDITS, WARM_UP_TURNS] = [50, 4];
+const CHECKOUTS = [resolve(flags.baseline), undefined];
+const [EDITS, WARM_UP_TURNS] = [50, 6];
 /** @type {Record<string, (count: number) => string | number>} */
 const IDS = { random: () => randomUUID(), counted: Number };
 
@@ -64,23 +73,39 @@ async function open(checkout, size, idOf) {
   };
 }
 
-process.stdout.write('| records | ids | edit | baseline, µs | this build, µs | ratio |\n|--:|---|---|--:|--:|--:|\n');
-for (const size of [100, 5_000])
-  for (const [ids, idOf] of Object.entries(IDS)) {
-    const builds = [await open(resolve(flags.baseline), size, idOf), await open(undefined, size, idOf)];
-    /** @type {Record<string, number>[][]} */
-    const turns = [];
-    for (let turn = -WARM_UP_TURNS; turn < Number(flags.turns); turn += 1) {
-      const order = turn % 2 === 0 ? builds : builds.toReversed();
-      const costs = new Map();
-      for (const build of order) costs.set(build, await build.turn());
-      if (turn >= 0) turns.push(builds.map((build) => costs.get(build)));
+/** @typedef {{ row: string, before: number, now: number }} Pair */
+
+/** @param {number[]} order of {@link CHECKOUTS} @returns {AsyncGenerator<Pair>} */
+async function* measure(order) {
+  for (const size of flags.records.split(',').map(Number))
+    for (const [ids, idOf] of Object.entries(IDS)) {
+      const builds = [];
+      for (const at of order) builds.push({ at, ...(await open(CHECKOUTS[at], size, idOf)) });
+      for (let turn = -WARM_UP_TURNS; turn < Number(flags.turns); turn += 1) {
+        const costs = [];
+        for (const build of turn % 2 === 0 ? builds : builds.toReversed()) costs[build.at] = await build.turn();
+        const [before = {}, now = {}] = turn < 0 ? [] : costs;
+        for (const [kind, cost] of Object.entries(now))
+          yield { row: `${size} | ${ids} | ${kind}`, before: before[kind] ?? NaN, now: cost };
+      }
+      for (const build of builds) await build.close();
     }
-    for (const kind of ['change', 'add', 'remove']) {
-      const pairs = turns.map((both) => both.map((costs) => costs[kind] ?? NaN));
-      const [before, now] = [0, 1].map((at) => median(pairs.map((pair) => pair[at] ?? NaN)).toFixed(0));
-      const ratio = median(pairs.map(([old = NaN, own = NaN]) => own / old)).toFixed(2);
-      process.stdout.write(`| ${size} | ${ids} | ${kind} | ${before} | ${now} | ${ratio} |\n`);
-    }
-    for (const build of builds) await build.close();
+}
+
+if (flags.child === undefined) {
+  /** @type {Pair[]} */
+  const pairs = Array.from({ length: Number(flags.processes) }).flatMap((_, at) => {
+    const args = [...process.argv.slice(1), '--child', at % 2 === 0 ? '0,1' : '1,0'];
+    return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
+  });
+  console.log('| records | ids | edit | baseline, µs | this build, µs | ratio |\n|--:|---|---|--:|--:|--:|');
+  for (const [row, turns] of Map.groupBy(pairs, ({ row }) => row)) {
+    const [before, now] = [turns.map(({ before }) => before), turns.map(({ now }) => now)].map(median);
+    const ratio = median(turns.map(({ before, now }) => now / before));
+    console.log(`| ${row} | ${before?.toFixed(0)} | ${now?.toFixed(0)} | ${ratio.toFixed(2)} |`);
   }
+} else {
+  const pairs = [];
+  for await (const pair of measure(flags.child.split(',').map(Number))) pairs.push(pair);
+  console.log(JSON.stringify(pairs));
+}

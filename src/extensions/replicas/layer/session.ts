@@ -466,7 +466,8 @@ export class Session implements ReplicaPort {
   }
 
   newId(): string {
-    const id = hash(Array.from({ length: 3 }, () => this.#port.random.below(2 ** 32)).join());
+    const word = (): number => this.#port.random.below(2 ** 32);
+    const id = hash(`${word()},${word()},${word()}`);
     if (this.#reach.allowsPass) keepNewest(this.#ownIds.add(id), MAX_OWN_IDS);
     return id;
   }

@@ -9,6 +9,7 @@ export type Source = 'edit' | 'samples' | 'existing';
 /** @returns the hints of a step among `steps`. A catalogue's id, which continues no count, has none */
 export function countHints(tree: Tree, steps: readonly Step[], source: Source): (step: Step) => string[] {
   const entries = new Set(steps.filter((step) => isCountedEntry(tree, step)));
+  if (entries.size === 0) return () => [];
   const slots = new Set(Array.from(entries, ([, address, key]) => `${address} ${key as Key}`));
   return (step) => {
     const [, address, key] = step as readonly [string, string, Key];

@@ -44,7 +44,7 @@ export function holdsCounted(value: unknown): boolean {
 }
 
 export function countOf(id: Key): number {
-  return Number(String(id).replace(/^\D*/, ''));
+  return typeof id === 'number' ? Math.abs(id) : Number(id.replace(/^\D*/, ''));
 }
 
 /** The id with another count. It has no leading zeros. */

@@ -40,6 +40,7 @@ export function withCreations(
   counters: Patterns,
   hidden: ReadonlySet<string>,
 ): Edit {
+  if (!given.some(([verb]) => verb === 'put')) return withoutCreations(given);
   const steps = withHintsIfReused(tree, given);
   const found = newPlaces(tree, steps, hidden);
   const codes = Array.from(found.keys(), ([, , , code]) => code);

@@ -116,7 +116,7 @@ export class IdAliases {
     const { address } = item.node;
     this.#owners.set(slotAmongLike(item), address);
     for (const slot of slotsOf(item)) {
-      const isTaken = (this.#ownerOf(tree, slot)?.node.address ?? address) !== address;
+      const isTaken = (this.#owners.get(slot) ?? address) !== address && this.#ownerOf(tree, slot) !== undefined;
       this.#isStale ||= isTaken;
       if (isKnown || !isTaken) this.#owners.set(slot, address);
     }

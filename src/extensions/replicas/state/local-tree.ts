@@ -24,6 +24,7 @@ export class LocalTree {
   /** The defaults that the store shows, and an entry whose tree has them all. */
   #defaults: Defaults | undefined;
   #heldAt: string | undefined;
+  #hashed: { readonly source: string; readonly key: string } | undefined;
 
   constructor(follower: TreeFollower, store: SharedStore, port: ReplicaPort) {
     this.#follower = follower;
@@ -47,7 +48,9 @@ export class LocalTree {
   forChange(end: Entry<StateChange>): { readonly tree: Tree; readonly defaults: DefaultsLine | undefined } {
     const [tree, { text, shape }] = [this.#follower.follow(end), this.#defaults!];
     // Each device logs its own defaults, since a friend may hear nobody else.
-    const key = hash(shape + this.#port.audience() + (this.#store.versions.current || ''));
+    const source = shape + this.#port.audience() + (this.#store.versions.current || '');
+    if (this.#hashed?.source !== source) this.#hashed = { source, key: hash(source) };
+    const { key } = this.#hashed;
     if (key === this.loggedDefaults && this.#holdsDefaults) return { tree, defaults: undefined };
     this.#applyDefaults(tree);
     return { tree, defaults: { text, key } };

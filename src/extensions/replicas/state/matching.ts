@@ -21,10 +21,8 @@ export function middleOf(node: TreeNode, value: unknown): Middle {
   const { keys, items } = columns;
   const head = sameHeadOf(node, columns);
   const tail = sameTailOf(node, columns, Math.min(kids.length, items.length) - head);
-  const members = Array.from(items.slice(head, items.length - tail), (item, at): Member => [
-    keys?.[head + at] ?? at,
-    item,
-  ]);
+  const members: Member[] = [];
+  for (let at = head; at < items.length - tail; at += 1) members.push([keys?.[at] ?? at - head, items[at]]);
   return { head, tail, olds: kids.slice(head, kids.length - tail), members };
 }
 
@@ -141,6 +139,7 @@ export function addTo<K, V>(groups: Map<K, V[]>, key: K, member: V): void {
 
 /** For each member, the old node of its key or label. Among several, one with equal or similar content comes first. */
 export function pairsOf(kind: Kind, { olds, members }: Middle): (TreeNode | undefined)[] {
+  if (olds.length === 0 || members.length === 0) return members.map(() => undefined);
   const groups = new Map<Key, TreeNode[]>();
   for (const old of olds) addTo(groups, kind === 'list' ? labelOfNode(old) : old.key, old);
   const rivals = members.map(([key, member]) => groups.get(kind === 'list' ? labelOf(member) : key) ?? []);

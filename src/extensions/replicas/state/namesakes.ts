@@ -84,5 +84,5 @@ export function textsOf(record: unknown): string {
 }
 
 function normalOf(id: Key): string {
-  return JSON.stringify(withCount(id, countOf(id)));
+  return typeof id === 'number' ? `${countOf(id)}` : `"${withCount(id, countOf(id))}`;
 }

@@ -14,7 +14,8 @@ type Pairs = (TreeNode | undefined)[];
  */
 export function pairsByContent(middle: Middle, items: readonly unknown[]): Pairs {
   const byId = pairsOf('list', middle);
-  if (!middle.olds.some((old) => isCounted(identityOfNode(old)))) return byId;
+  const isOnePair = middle.olds.length === 1 && middle.members.length === 1 && byId[0] !== undefined;
+  if (isOnePair || !middle.olds.some((old) => isCounted(identityOfNode(old)))) return byId;
   const unchanged = middle.members.map(([, item], at) => (byId[at] && isSame(byId[at], item) ? byId[at] : undefined));
   const changed = without(middle, unchanged);
   const isOneEdit = changed.olds.length === 1 && changed.members.length === 1 && !byId.includes(undefined);

@@ -71,8 +71,19 @@ export function newNode(address: string, key: Key, kind: Kind, rank: Rank, paren
   };
 }
 
+/** An own edit needs each of its addresses several times in a row: for its diff, its draft and the log. */
+const recentAddresses = new Map<string, Map<Key, string>>();
+const MAX_RECENT_ADDRESSES = 64;
+let recentCount = 0;
+
 export function addressOf(parent: string, key: Key): string {
-  return hash(JSON.stringify([parent, key]));
+  const known = recentAddresses.get(parent)?.get(key);
+  if (known !== undefined) return known;
+  const address = hash(JSON.stringify([parent, key]));
+  recentCount = (recentCount + 1) % MAX_RECENT_ADDRESSES;
+  if (recentCount === 0) recentAddresses.clear();
+  recentAddresses.set(parent, (recentAddresses.get(parent) ?? new Map<Key, string>()).set(key, address));
+  return address;
 }
 
 export function isGone(node: TreeNode): boolean {

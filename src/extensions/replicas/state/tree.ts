@@ -131,7 +131,10 @@ export class Tree {
   }
 
   begin(rank: Rank, maxWork: number = MAX_CHANGE_WORK): void {
-    [this.#rank, this.writes, this.notes, this.#workLeft] = [rank, [], [], maxWork];
+    this.#rank = rank;
+    this.writes = [];
+    this.notes = [];
+    this.#workLeft = maxWork;
     this.#lostText = '';
   }
 
