@@ -44,7 +44,10 @@ export async function openTab(script, { minify = true, checkout = root } = {}) {
   const { outputFiles } = await build({
     stdin: { contents: script, resolveDir: root },
     tsconfig: resolve(checkout, 'config/tsconfig.browser.json'),
-    alias: { hearsay: resolve(checkout, 'src/index.ts') },
+    alias: {
+      hearsay: resolve(checkout, 'src/index.ts'),
+      'hearsay/stores': resolve(checkout, 'src/integrations/stores/index.ts'),
+    },
     bundle: true,
     minify,
     outdir: '/',
