@@ -100,7 +100,7 @@ test('two friends talk', async () => expect(await talk('nodes')).toBe('hello'), 
  */
 export const cases = ({ file, git, commit }) => ({
   npm: {
-    how: '`npm install ./hearsay-0.12.0.tgz`',
+    how: '`npm install ./hearsay-0.13.0.tgz`',
     files: { ...NODE, ...README },
     install: ['npm', 'install', file, 'zod', 'rxjs', 'zustand'],
     run: [
@@ -116,7 +116,7 @@ export const cases = ({ file, git, commit }) => ({
     run: [['node', 'main.mjs']],
   },
   pnpm: {
-    how: '`pnpm add --allow-build=classic-level ./hearsay-0.12.0.tgz`. Without the option it installs, too, but ends with an error.',
+    how: '`pnpm add --allow-build=classic-level ./hearsay-0.13.0.tgz`. Without the option it installs, too, but ends with an error.',
     tool: 'pnpm',
     files: { ...NODE, ...README },
     install: ['pnpm', 'add', '--allow-build=classic-level', file, 'zod', 'rxjs', 'zustand'],
@@ -134,7 +134,7 @@ export const cases = ({ file, git, commit }) => ({
     run: [['node', 'main.mjs']],
   },
   'Yarn 1': {
-    how: '`yarn add file:./hearsay-0.12.0.tgz`',
+    how: '`yarn add file:./hearsay-0.13.0.tgz`',
     tool: 'yarn',
     files: NODE,
     install: ['yarn', 'add', `file:${file}`],
@@ -148,7 +148,7 @@ export const cases = ({ file, git, commit }) => ({
     run: [['node', 'main.mjs']],
   },
   'Yarn 4': {
-    how: '`yarn add hearsay@file:./hearsay-0.12.0.tgz`, and start programs with `yarn node`',
+    how: '`yarn add hearsay@file:./hearsay-0.13.0.tgz`, and start programs with `yarn node`',
     tool: '@yarnpkg/cli-dist',
     files: { ...NODE, 'yarn.lock': '' },
     install: ['yarn', 'add', `hearsay@file:${file}`],
