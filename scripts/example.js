@@ -3,7 +3,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import process, { argv, exit } from 'node:process';
 
 const SHOWS = {
-  'wrap-existing-agent': 'Start here: an object with handlers, a class and an agent are shared as they are.',
+  'three-friends': 'Start here: a wrapped handler among three nodes, with a change of trust and a restart.',
+  'wrap-existing-agent': 'An object with handlers, a class and an agent are shared as they are.',
+  'card-game': 'A dealer sends private hands between public moves.',
   room: 'A web page that anybody with its link can enter: who is there, a chat, and pointers.',
   'trust-at-runtime': '`hops`, `hear` and `tell` change while an app runs.',
   'replay-after-restart': 'The seen-set stops repeats after a restart, and moves to another machine.',

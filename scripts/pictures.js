@@ -56,7 +56,7 @@ const save = (name, picture) => writeFile(`${root}docs/pictures/${name}.webp`, p
 async function withPage(screen, look) {
   const hearsay = spawn(
     process.execPath,
-    [`${root}scripts/start.js`, 'up', '--web', '0', '-a', 'localhost', '--name', 'Ann'],
+    [`${root}dist/cli/bin.js`, 'up', '--web', '0', '-a', 'localhost', '--name', 'Ann'],
     {
       stdio: ['ignore', 'pipe', 'inherit'],
     },

@@ -43,6 +43,6 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - run: npm ci
+      - run: npm start
       - run: npm run demo
       - run: npm test

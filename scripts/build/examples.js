@@ -1,8 +1,9 @@
-// Builds the package and its examples, unless nothing has changed since the last time.
+// Builds the package and its examples, unless nothing has changed since the last time. A fresh clone installs first.
 import { execSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
+import { installIfNeeded } from '../install-if-needed.js';
 
 const PACKAGE_SOURCES = [
   'src',
@@ -29,6 +30,7 @@ const isCurrent = (output, sources) =>
   existsSync(output) && sources.every((path) => changedMs(root + path) < statSync(output).mtimeMs);
 const run = (command) => execSync(command, { cwd: root, stdio: 'inherit' });
 
+installIfNeeded();
 if (!existsSync(`${root}dist`) || !isCurrent(done, SOURCES)) {
   try {
     if (!isCurrent(packageDone, PACKAGE_SOURCES)) run('npm run --silent build');
