@@ -1,4 +1,7 @@
-/** `npm run example -- room`, in three profiles. `SCREENSHOTS=<folder>` saves the steps. */
+/**
+ * `npm run example -- room`, in three profiles. `PICTURE=1` rewrites docs/pictures/room.webp, and
+ * `SCREENSHOTS=<folder>` saves the steps.
+ */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { freePort } from '../../bench/lib/free-port.js';
@@ -31,6 +34,7 @@ declare const localStorage: { setItem(key: string, value: string): void };
 const WIDE_NAME = 'W'.repeat(24);
 const ARABIC = 'أنا أستخدم hearsay   كل يوم';
 const LAPTOP = { width: 1280, height: 720, isCalm: true };
+const PICTURE = { ...LAPTOP, width: 960, height: 520 };
 
 const chromium = await findChromium(false, true);
 const ports = [`${await freePort()}`, `${await freePort()}`];
@@ -213,6 +217,44 @@ async function screenshot(tab: Tab, name: string): Promise<void> {
     await has(bob, '.lines p', 'still there?');
     await shows(ann, '[data-state=waiting] p');
     expect([ann, bob].flatMap((tab) => tab.complaints).filter((line) => !line.startsWith('WebSocket'))).toEqual([]);
+  });
+
+  test('three people in a new room see each other, their pointers, and the lines that are for them', async () => {
+    const enter = async (url: string, name: string): Promise<Tab> => {
+      const tab = await browser.open(url, `another ${name}`);
+      await tab.emulate(PICTURE);
+      await fill(tab, '#name', name);
+      return tab;
+    };
+    const host = await enter(link.split('#')[0]!, 'Ann');
+    const url = await host.run(() => location.href);
+    const guest = await enter(url, 'Bob');
+    await shows(host, '.people li', 'You', 'Bob');
+    const late = await enter(url, 'Cat');
+    await shows(host, '.people li', 'You', 'Bob', 'Cat');
+    const talk = [
+      [host, 'Bonfire by the river at eight?'],
+      [guest, 'I am in. Who brings wood?'],
+      [late, 'I have a bag of it.'],
+    ] as const;
+    for (const [tab, text] of talk) {
+      await say(tab, text);
+      for (const reader of [host, guest, late]) await has(reader, '.lines p', text);
+    }
+    await has(guest, '.people li', 'Ann');
+    const hostId = await guest.run(
+      () => [...document.querySelectorAll('option')].find((one) => one.textContent === 'Ann')!.value,
+    );
+    await fill(guest, 'select', hostId);
+    await say(guest, "It is Cat's birthday. I have a cake.");
+    await shows(host, 'li:has(i) p', "It is Cat's birthday. I have a cake.");
+    await guest.click({ x: 130, y: 190 });
+    await late.click({ x: 440, y: 410 });
+    await until(() => host.run(() => [...document.querySelectorAll('.cursor')].length === 2), pause);
+    await shows(host, '[data-state=waiting] p');
+    await shows(late, '.lines p', ...talk.map(([, text]) => text));
+    if (process.env['PICTURE']) writeFileSync(`${ROOT}docs/pictures/room.webp`, await host.picture('webp'));
+    for (const tab of [host, guest, late]) await tab.close();
   });
 
   test('a damaged link opens no room, and Ctrl-C ends the command', async () => {
