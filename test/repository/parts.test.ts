@@ -1,4 +1,4 @@
-/** Keeps the pages, exports and options in step with the README's table "Core and extensions". */
+/** Keeps the pages, exports and options in step with the parts that the README and the extensions' index name. */
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
@@ -22,26 +22,26 @@ function textUnder({ prose, headings }: Page, title: string): string {
     .join('\n');
 }
 
-const readme = pageAt('README.md');
-const section = readme.headings.find(({ title }) => title === 'Core and extensions')!;
-const rows = readme.tables
-  .find(({ line }) => line > section.line)!
-  .rows.slice(2)
-  .map(([name = '', status, , switches = '']) => ({
-    part: name.slice(1, name.indexOf(']')),
-    status,
-    switches: spansIn(switches),
-  }));
-const extensions = rows.filter(({ part }) => part !== CORE);
+function rowsUnder({ headings, tables }: Page, title: string) {
+  const section = headings.find((heading) => heading.title === title)!;
+  return tables.find(({ line }) => line > section.line)!.rows.slice(2);
+}
+const linkTextsIn = (cell: string): string[] => [...cell.matchAll(/\[(.*?)\]\(/g)].map(([, text = '']) => text);
 
-test('the table has the core, and then each extension as beta', () => {
-  expect(rows.map(({ part, status }) => [part, status])).toEqual(
-    PARTS.map((part, at) => [part, at === 0 ? 'core' : 'beta']),
-  );
+const readme = pageAt('README.md');
+const index = pageAt('docs/extensions/README.md');
+const extensions = rowsUnder(index, 'Turning an extension on').map(([name = '', switches = '']) => ({
+  part: linkTextsIn(name).join(),
+  switches: spansIn(switches),
+}));
+
+test('the README names each extension as beta, and their index says what turns it on', () => {
+  const [, beta = ''] = rowsUnder(readme, 'Core and extensions').find(([status]) => status === 'beta') ?? [];
+  expect(linkTextsIn(beta)).toEqual(PARTS.slice(1));
+  expect(extensions.map(({ part }) => part)).toEqual(PARTS.slice(1));
 });
 
 describe('the pages', () => {
-  const index = pageAt('docs/extensions/README.md');
   // The pages at the top of docs/extensions cover all extensions, and the protocol has an index of its own.
   const assigned = pages.filter(({ path }) =>
     /^(examples\/|docs\/(?!README|protocol\/|extensions\/[^/]*$))/.test(path),
@@ -158,7 +158,7 @@ describe('the API', () => {
     expect(names?.toSorted()).toEqual(ofCore.sort());
   });
 
-  test('the table names each option in a type of the core that has `@beta`', () => {
+  test('the index of the extensions names each option in a type of the core that has `@beta`', () => {
     const named = extensions.flatMap(({ switches }) => switches);
     const beta = membersOf(optionTypes.filter(({ part }) => part === CORE)).filter(({ isBeta }) => isBeta);
     expect(beta.length).toBeGreaterThan(10);
