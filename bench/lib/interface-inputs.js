@@ -41,7 +41,7 @@ export const INPUTS = {
     burst: 100,
   },
   essay: { schema: z.string(), body: 'Grüße, "друг" 🌍\n'.repeat(1_800), burst: 4 },
-  photo: { schema: z.instanceof(Uint8Array), body: Uint8Array.from(listOf(50_000, (at) => at * at)), burst: 4 },
+  photo: { schema: z.instanceof(Uint8Array), body: Uint8Array.from(listOf(30_000, (at) => at * at)), burst: 4 },
   strokes: {
     schema: z.array(z.array(z.tuple([z.int(), z.int()]))),
     body: listOf(100, (stroke) => listOf(20, (at) => [stroke * 7 + at, at * at])),
@@ -57,6 +57,12 @@ export const INPUTS = {
     burst: 4,
   },
   dated: { schema: z.array(Guest.extend({ since: z.coerce.date() })), body: guests, burst: 4 },
+  renamed: {
+    schema: z.array(Guest.transform(({ name, ...rest }) => ({ ...rest, title: name }))),
+    body: guests,
+    burst: 4,
+  },
+  scaled: { schema: z.array(Guest.extend({ owes: z.number().transform((n) => n * 100) })), body: guests, burst: 4 },
   filtered: {
     schema: z.array(Guest).transform((all) => all.filter(({ seat }) => seat % 10 > 0)),
     body: guests,

@@ -22,12 +22,30 @@ export function compareOutputs(one: unknown, other: unknown, before: unknown): C
     if (typeof b !== 'object' || b === null || Array.isArray(a) !== Array.isArray(b)) return true;
     if (visited.get(a) === b || depth > MAX_DEPTH) return false;
     visited.set(a, b);
+    return membersDiffer(a, b, c, depth);
+  };
+  const membersDiffer = (a: object, b: object, c: unknown, depth: number): boolean => {
+    // Most outputs are plain data, which need no views.
+    if (Array.isArray(a) && Array.isArray(b) && Array.isArray(c) && a.length === b.length)
+      return a.findIndex((item, at) => differs(item, b[at], c[at], depth + 1)) >= 0;
+    if (isRecord(a) && isRecord(b) && isRecord(c)) {
+      const differsAt = (key: string): boolean => differs(own(a, key), own(b, key), own(c, key), depth + 1);
+      return Object.keys(a).some(differsAt) || Object.keys(b).some((key) => !Object.hasOwn(a, key) && differsAt(key));
+    }
     const [x, y, z] = [viewOf(a), viewOf(b), typeof c === 'object' && c !== null ? viewOf(c) : undefined];
     isUnknown ||= x.size === 0 && !isPlain(a);
     const keys = new Set([...x.keys(), ...y.keys()]);
     return [...keys].some((key) => differs(x.get(key), y.get(key), z?.get(key), depth + 1));
   };
   return differs(one, other, before, 0) ? 'different' : isUnknown ? 'unknown' : 'same';
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && isPlain(value);
+}
+
+function own(record: Readonly<Record<string, unknown>>, key: string): unknown {
+  return Object.hasOwn(record, key) ? record[key] : undefined;
 }
 
 /** The observable state of an object: its own properties, and the results of its getters, `toJSON` and `toString`. */

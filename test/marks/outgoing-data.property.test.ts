@@ -17,6 +17,10 @@ const leaf = fc.constantFrom<Case[]>(
   { schema: z.string(), data: 'text' },
   { schema: z.string().trim(), data: ' text ' },
   { schema: z.coerce.date(), data: 5 },
+  { schema: z.string().transform(Number), data: '5' },
+  { schema: z.number().transform(Math.round), data: 2.5 },
+  { schema: z.string().transform((text) => text.replaceAll(/\w/g, '*')), data: 'text' },
+  { schema: z.array(z.string()).transform((all) => all.filter((one) => one === 'text')), data: ['other', 'text'] },
   { schema: z.number().default(1), data: 2 },
   {
     schema: z
