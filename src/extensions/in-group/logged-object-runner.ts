@@ -93,22 +93,22 @@ export class LoggedObjectRunner implements GroupRun {
       andThen(isFirst ? this.#saveAdopted(bowl) : undefined, () => this.#appendAdopted(bowl));
     return andThen(this.#replica.start(bowl, adopt), (effects) => {
       this.#tellDropped([]);
-      const all = [...effects, ...this.#tellUndone(bowl)];
-      return bowl.saved.has(ADOPTED) ? [forget(ADOPTED), ...all, ...this.#generated.warnings()] : all;
+      this.#tellUndone(bowl);
+      return bowl.saved.has(ADOPTED) ? [forget(ADOPTED), ...effects, ...this.#generated.warnings()] : effects;
     });
   }
 
-  /** A device that may not write tries again at its next start. An append that fails is not repeated. */
-  #tellUndone(bowl: Bowl): readonly Effect[] {
+  /** A device that may not write, or whose append fails, tries again at its next start. */
+  #tellUndone(bowl: Bowl): void {
     const told = this.#replica.undone.takeNotice(bowl);
-    if (told === undefined) return [];
+    if (told === undefined) return;
     try {
       this.#view.expectWritable(null, 1);
     } catch {
-      return [];
+      return;
     }
-    this.#view.appendBatched(this.#messageOf(UNDONE_MARK, null, bowl), 1).catch(() => undefined);
-    return [told];
+    const stored = this.#view.appendBatched(this.#messageOf(UNDONE_MARK, null, bowl), 1);
+    stored.then(() => this.#view.queue([() => [told]]), nothing);
   }
 
   /** Call it after a replay. */
@@ -305,12 +305,11 @@ export class LoggedObjectRunner implements GroupRun {
   }
 
   #replay(effects: readonly Effect[], bowl: Bowl): Result {
-    return andThen(this.#replica.replay(bowl), (replayed) => [
-      ...effects,
-      ...replayed,
-      ...this.#replica.settle(bowl),
-      ...this.#tellUndone(bowl),
-    ]);
+    return andThen(this.#replica.replay(bowl), (replayed) => {
+      const settled = this.#replica.settle(bowl);
+      this.#tellUndone(bowl);
+      return [...effects, ...replayed, ...settled];
+    });
   }
 
   #published({ message }: GroupCall, data: unknown, { our: src, isFollowed }: Bowl): Effect {

@@ -1,5 +1,7 @@
 /** Without `inPlace`, too, a call that throws after a merge has no effect. */
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
+import { AppLogView } from '../../../../src/extensions/in-group/app-log-view.ts';
+import { UNDONE_MARK } from '../../../../src/marks/reserved-paths.ts';
 import { hallAt, type HallSetup } from './hall.ts';
 import { pairIn, PLACES } from './pair.ts';
 
@@ -54,4 +56,22 @@ describe.each(PLACES)('%s', (place) => {
     expect(paid).toEqual(seats);
     expect(runs).toBeLessThanOrEqual(2 * 120);
   });
+});
+
+test('in a group, the notice of an undone call is repeated at the next start until the log has it', async () => {
+  const { appendBatched } = AppLogView.prototype;
+  let notices = 0;
+  using _ = jest.spyOn(AppLogView.prototype, 'appendBatched').mockImplementation(function (this: AppLogView, ...given) {
+    const fails = given[0].mark === UNDONE_MARK && (notices += 1) === 1;
+    return fails ? Promise.reject(new Error('full')) : appendBatched.apply(this, given);
+  });
+  const { pair } = await merged('in a group', {}, ['a'], ['a']);
+  const counts = [notices];
+  for (let start = 0; start < 2; start += 1) {
+    await pair.bob.stop();
+    await hallAt(pair, await pair.bob.start(), {});
+    await pair.world.settle();
+    counts.push(notices);
+  }
+  expect(counts).toEqual([1, 2, 2]);
 });
