@@ -88,6 +88,7 @@ const host = new Host({
     refusalOf: nothing,
     inviters: [],
     standingsUnder: () => () => 'owed',
+    readershipUnder: (config) => ({ config, people: new Map(), members: new Map() }),
     isAlone: () => false,
     isBlocked: () => false,
     isOwn: () => false,
