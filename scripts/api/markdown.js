@@ -50,6 +50,8 @@ export function fromPage(page, text) {
   );
 }
 
+export const code = (text) => `\`${text}\``;
+
 export const anchorOf = (heading) =>
   heading
     .toLowerCase()

@@ -8,29 +8,62 @@ import type { Texts } from './texts.ts';
 
 /** The options of `share`. It needs either `keys` or `state`. @beta */
 export interface ShareOptions<Store = object, State = unknown> extends Partial<StateRules<Store, State>> {
-  /** Names the node's `dir`, the app and its first group. */
+  /**
+   * The name of the node's `dir`, of the app and of the first group. It has up to 60 bytes. Further groups are
+   * `<name>-2` and so on.
+   */
   readonly name: string;
-  /** The address of a `hearsay relay --store`. */
+  /** The address of a `hearsay relay --store`. It is the node's only entry of `keepers`. */
   readonly relay: string;
-  /** The shared keys of `localStorage`, in place of `state`. */
+  /**
+   * The shared keys of `localStorage`, in place of `state`, as for
+   * [`storageState`](../../../docs/extensions/stores/reference.md#storagestate). Paths begin with the key.
+   */
   readonly keys?: readonly string[] | RegExp | undefined;
   /** The store that an adapter in `state` reads. */
   readonly store?: Store | undefined;
-  /** With `keys`: reads the storage again, and draws. Without it, a reload shows friends' changes. */
+  /**
+   * With `keys`: a function that reads the storage again and redraws the page. `share` calls it once the page can read
+   * other people's changes, and reloads the page if it throws. Without `refresh`, a page that nobody has touched
+   * reloads itself, but not twice in a row. Otherwise the bar offers **Show changes**. Reloads use GET.
+   */
   readonly refresh?: (() => unknown) | undefined;
-  /** With `'any'`, a page that nobody has touched removes items, too, and no wipe waits. @defaultValue 'by-user' */
+  /**
+   * `'any'` turns off [the rule for removals](../../../docs/extensions/share/reference.md#removals). It is for an app
+   * that removes records by itself, such as yesterday's, or for a display that nobody touches.
+   * @defaultValue `'by-user'`
+   */
   readonly removals?: 'by-user' | 'any' | undefined;
-  /** Fetches the app's newest version, as past a service worker. The bar's Update awaits it, and then reloads. */
+  /**
+   * A function that fetches the app's newest version, for example by updating its service worker. While
+   * `status.isOutdated`, the bar offers **Update**, which awaits this function and then reloads. If it throws, the bar
+   * shows the error.
+   */
   readonly update?: (() => unknown) | undefined;
-  /** The name that friends see. @defaultValue the name in the user's link, or one that the bar asks for */
+  /** The name that friends see. The bar asks a user who has none. @defaultValue the name in the user's link */
   readonly user?: string | undefined;
-  /** With `'once'`, each link admits one device, while its maker is online. @defaultValue 'personal' */
+  /**
+   * With `'once'`, all links are [ordinary ones](../../../docs/extensions/groups/reference.md#invite-links): each
+   * admits one device, while its maker is online.
+   * @defaultValue `'personal'`
+   */
   readonly invites?: 'personal' | 'once' | undefined;
-  /** With `false`, the bar shows only where the page has a `<hearsay-bar>`. @defaultValue true */
+  /**
+   * With `false`, the bar shows only if the page has its own `<hearsay-bar>`. The dialogs for opening a link, for
+   * `startAfresh` and for `signOut` still show.
+   * @defaultValue `true`
+   */
   readonly bar?: boolean | undefined;
-  /** Replaces texts of the bar. */
+  /**
+   * Replaces texts of the bar by key, as in `{ invite: 'Einladen', online: 'Da: {names}' }`. The type lists each key
+   * with its default.
+   * @defaultValue English
+   */
   readonly texts?: Partial<Texts> | undefined;
-  /** Further options of the node, as for `tabNode`. */
+  /**
+   * Further [options of the node](../../../docs/reference/node.md#nodeoptions), such as `direct`, but not `dir`, `name`
+   * and `keepers`.
+   */
   readonly node?: Omit<NodeOptions, 'dir' | 'name' | 'keepers'> | undefined;
 }
 

@@ -3,11 +3,16 @@ import { expectFunction, expectText } from '../../base/argument-checks.ts';
 
 /** The events of the usual Yjs providers, with the arguments that y-webrtc and y-websocket give them. @beta */
 export interface ProviderEvents {
+  /**
+   * Emitted after the constructor, `connect()`, `disconnect()` and `destroy()`. Its argument has `status`, which is
+   * `'connected'` or `'disconnected'`, and the boolean `connected`.
+   */
   readonly status: { readonly status: 'connected' | 'disconnected'; readonly connected: boolean };
+  /** Emitted with `true` when the document is synced, and with `false` after `disconnect()` and `destroy()`. */
   readonly sync: boolean;
   /**
-   * Emitted when the document has caught up with the updates on this device's disk and those of the members who are
-   * online. Unlike the event `sync`, it is not emitted on a disconnect.
+   * Emitted with `{ synced: true }` when the document is synced: it has caught up with the updates on this device's
+   * disk and those of the members who are online. Unlike `sync`, it is not emitted on a disconnect.
    */
   readonly synced: { readonly synced: true };
 }

@@ -33,12 +33,19 @@ export function parsePass(text: string): boolean | 'stem' {
 }
 
 export function portOption(): Option {
-  return new Option('-p, --port <port>', 'port to listen on; 0 picks a free port').argParser(parseNumber).default(0);
+  return new Option(
+    /** It is a TCP port. For `ws://`, 0 takes the port that it picked before in this directory. */
+    '-p, --port <port>',
+    'port to listen on; 0 picks a free port',
+  )
+    .argParser(parseNumber)
+    .default(0);
 }
 
 /** `--host-alias`, for commands that run a node which peers can dial. */
 export function hostOption(): Option {
   return new Option(
+    /** A host other than `localhost` and `router` needs `--port`. */
     '-a, --host-alias <host>',
     'host name or address where others can reach this node, or `router` to ask your home router for one (default: all networks of this computer)',
   );
@@ -52,7 +59,16 @@ export function removedOption(flag: keyof typeof REMOVED_OPTIONS.command): Optio
 }
 
 export function dirOption(): Option {
-  return new Option('-d, --dir <directory>', "the node's directory").env('HEARSAY_DIR').argParser(parsePath);
+  return new Option(
+    /**
+     * [Storage](../../../docs/reference/storage.md) lists its files. Without the option and the variable, `hearsay up`
+     * and `hearsay relay` save nothing.
+     */
+    '-d, --dir <directory>',
+    "the node's directory",
+  )
+    .env('HEARSAY_DIR')
+    .argParser(parsePath);
 }
 
 /** `--dir` with its default, for all commands but `up`, which by default persists nothing. */
@@ -61,5 +77,9 @@ export function homeDirOption(): Option {
 }
 
 export function jsonOption(): Option {
-  return new Option('--json', 'print JSON, one value per line');
+  return new Option(
+    /** A `bigint` is a string of digits, and bytes are `{ "base64": "…" }`. */
+    '--json',
+    'print JSON, one value per line',
+  );
 }

@@ -24,6 +24,9 @@ function optionsIn(text: string): string[] {
     .filter((word) => word.startsWith('-'));
 }
 
+/** The text of a flag's row can name the flags of other commands. */
+const withoutMeanings = (text: string): string => text.replace(/^(\| `-[^|]*\|).*/gm, '$1');
+
 /** Options of p2pgossip, which the help does not show. */
 const HIDDEN = ['--connect-to', '--make-connection', '--message-interval', '--message-period'];
 /** The options of each command: `config set` and so on. */
@@ -104,7 +107,7 @@ describe('the documents', () => {
   test('the reference has a section for each command, with exactly its subcommands and options', () => {
     const commands = [...options.keys()].filter((path) => /^\w+$/.test(path) && path !== 'help');
     const long = (names: readonly string[]): string[] =>
-      [...new Set(names)].filter((name) => name.startsWith('--') && name !== '--help').sort();
+      [...new Set(names)].filter((name) => name.startsWith('--') && ![...HIDDEN, '--help'].includes(name)).sort();
     expect(commands.length).toBeGreaterThan(10);
     for (const command of commands) {
       const section =
@@ -113,9 +116,12 @@ describe('the documents', () => {
             sectionIn('docs/extensions/command/relay.md', 'Options and subcommands')
           : sectionIn('docs/extensions/command/README.md', `\`hearsay ${command}\``);
       const below = [...options.keys()].filter((path) => path.startsWith(`${command} `) && !path.endsWith(' help'));
-      const real = [command, ...below].flatMap((path) => [...options.get(path)!]);
+      // The section of `service` links to the options that it passes on to the relay.
+      const real = [command, ...below]
+        .flatMap((path) => [...options.get(path)!])
+        .filter((name) => command !== 'service' || name === '--port' || !options.get('relay')!.has(name));
       const missing = below.filter((path) => !section.includes(`\`hearsay ${path}`));
-      expect({ command, missing, options: long(optionsIn(section)) }).toEqual({
+      expect({ command, missing, options: long(optionsIn(withoutMeanings(section))) }).toEqual({
         command,
         missing: [],
         options: long(real),

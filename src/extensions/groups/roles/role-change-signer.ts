@@ -15,27 +15,43 @@ import { voidRangesOf } from './void-ranges.ts';
 
 /** The errors for refusals that only a change of roles can meet. `$` stands for the group's name. */
 export const CHANGE_REFUSALS: Refusals = {
+  /** Only the owner may do it. */
   'owner-only': [
     'HEARSAY_REFUSED',
     'Only the owner of "$" can hand it over, name or demote admins, and choose who may invite.',
   ],
+  /** Only the owner and the admins may do it. */
   'officers-only': ['HEARSAY_REFUSED', 'Only the owner and the admins of "$" can change roles.'],
+  /** The owner's role changes only by a handover. */
   'owner-stays': ['HEARSAY_REFUSED', 'The owner of "$" gets another role only by handing it over with handOver().'],
+  /** An admin tried to resign. Ask the owner, or leave. */
   'admin-stays': ['HEARSAY_REFUSED', 'An admin of "$" cannot resign. Ask the owner to change your role, or leave.'],
+  /** The owner named themselves as the `successor`. */
   'own-successor': ['HEARSAY_REFUSED', 'You cannot be your own successor in "$". Name somebody who stays, or nobody.'],
+  /**
+   * Nobody in the group has this id. For `remove`, `error.value` is the id instead, and `follow` gives `no-proposal`.
+   */
   nobody: ['HEARSAY_NOT_A_MEMBER', 'Nobody in "$" has this id. Use an `id` from `group.people`.'],
+  /**
+   * The new admin or owner is a device that [has not yet
+   * confirmed](../../../../docs/extensions/groups/membership.md#devices-that-joined-separately) that it belongs to its
+   * user. Use the person's other entry in `people`, or wait until the device has been online.
+   */
   unconfirmed: [
     'HEARSAY_REFUSED',
     'This id is that of a device which has not yet confirmed to "$" that it belongs to its user, so it cannot become an admin or the owner. Use the other entry of that person in `group.people`, or try again once the device has been online.',
   ],
+  /** The person is neither the owner nor in `proposals`. */
   'no-proposal': [
     'HEARSAY_REFUSED',
     'This person has no open proposal to continue "$". `group.proposals` lists those who have.',
   ],
+  /** The signed change would not have counted, so the node discarded it. */
   'no-effect': [
     'HEARSAY_REFUSED',
     'The members of "$" would not count this change, so nothing has changed. Try again once this device has caught up with them.',
   ],
+  /** A [limit](../../../../docs/extensions/groups/limits.md#groups-with-roles) on changes of readers was reached. */
   'no-roles-left': [
     'HEARSAY_OVERLOADED',
     'This device has made or promoted 256 readers in "$", which is all that it can sign. Do it on another device, or ask another admin.',

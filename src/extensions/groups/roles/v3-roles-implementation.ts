@@ -13,7 +13,12 @@ export interface RolesImplementation {
 
 /** For the calls that only a group with roles refuses, or that need another explanation there. */
 const REFUSALS: Refusals = {
+  /**
+   * A reader tried to write, or to [join with a further
+   * device](../../../../docs/extensions/groups/membership.md#readers) by another person's link.
+   */
   reader: ['HEARSAY_REFUSED', 'You can only read in "$". Ask the owner or an admin to make you a member.'],
+  /** You, or the maker of the link, may not invite. */
   'may-not-invite': ['HEARSAY_REFUSED', 'Your role in "$" does not allow inviting. Ask the owner or an admin.'],
   'not-yours': [
     'HEARSAY_REFUSED',

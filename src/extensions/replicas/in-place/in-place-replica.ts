@@ -20,17 +20,37 @@ const DIGESTS_PER_REPLAY = 16;
 
 /** The options of `withGossip` that say how an object under `inPlace` is rebuilt and checked. @beta */
 export interface InPlaceRules<By extends boolean = boolean, State = unknown> {
-  /** Returns the object to its state before any call. It runs at each start, and before each replay. */
+  /**
+   * Returns the object to its state before any call, as in
+   * [`ObjectRules`](../../../../docs/extensions/classes/reference.md#objectrules), and is synchronous.
+   */
   readonly reset: () => unknown;
-  /** Saves and loads the object's state, so that a replay need not begin at the first call. */
+  /**
+   * [`SnapshotOptions`](../../../../docs/extensions/classes/reference.md#snapshotoptions), which keep starts and
+   * replays short. They are synchronous.
+   */
   readonly snapshot?: SnapshotOptions<State> | undefined;
-  /** At a device's first start, returns the calls that rebuild the object's earlier data: `[method, ...arguments]`. */
+  /**
+   * Returns the calls that rebuild [earlier data](../../../../docs/extensions/classes/reference.md#earlier-data), as an
+   * iterable of `[method, ...arguments]`.
+   */
   readonly adopt?: (() => Iterable<readonly unknown[]>) | undefined;
-  /** In place of `adopt`: lets the first `reset` erase the object's earlier data. One of the two is required. */
+  /**
+   * `'discard'`, in place of `adopt`, lets the first `reset` erase the object's earlier data. One of the two is
+   * required.
+   */
   readonly existing?: 'discard' | undefined;
-  /** Returns the state as JSON data, Maps and Sets. Nodes compare its hash, and emit `diverged`. */
+  /**
+   * Finds methods that are not deterministic. It returns the state as JSON data, Maps and Sets. Each call then carries
+   * a hash of that state, and hearsay replays each method's first call after a start. If the same calls lead to a
+   * different state, the app gets `diverged`. Excludes `pass`.
+   */
   readonly digest?: (() => unknown) | undefined;
-  /** With `true`, each method gets the call's verified author after its declared arguments. @defaultValue false */
+  /**
+   * With `true`, each method gets [its caller](../../../../docs/extensions/classes/reference.md#objectrules) after its
+   * declared arguments. Excludes `pass`.
+   * @defaultValue `false`
+   */
   readonly by?: By | undefined;
 }
 

@@ -10,9 +10,16 @@ import type { InPlaceRules } from './in-place-replica.ts';
 /** The options of `withGossip` for an object whose call sites stay as they are. @beta */
 export interface InPlaceOptions<T, M, By extends boolean = false, State = unknown>
   extends SharingOptions, InPlaceRules<By, State> {
-  /** Replaces the shared methods on the object, from `node.run` until the app closes. */
+  /**
+   * `true`: from `node.run` until the app closes, the object's listed methods are replaced by ones that share their
+   * calls.
+   */
   readonly inPlace: true;
-  /** The methods whose calls travel, with the schemas of their arguments. They are synchronous and deterministic. */
+  /**
+   * The shared methods, each with the [schema](../../../../docs/reference/gossip.md#schemas) of its one argument, or
+   * with [`args`](../../../../docs/reference/gossip.md#args). They are synchronous and
+   * [deterministic](../../../../docs/extensions/classes/README.md#rules-for-methods).
+   */
   readonly methods: M & { readonly [K in Exclude<keyof M, keyof T>]: never };
 }
 

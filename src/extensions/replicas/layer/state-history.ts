@@ -71,7 +71,10 @@ export interface ChangedItem {
 
 /** Selects a page of {@link StateHistory.history}. @beta */
 export interface HistoryOptions {
-  /** The id of the change before which the page ends. @defaultValue the end of the log */
+  /**
+   * The id of the change before which the page ends. For the previous page, pass the first id of this one.
+   * @defaultValue the end of the log
+   */
   readonly before?: string | undefined;
   /** The most changes, up to 10,000. @defaultValue 10,000 */
   readonly limit?: number | undefined;

@@ -12,8 +12,9 @@ declare const methodsOf: unique symbol;
 export interface ObjectOptions<T, M, By extends boolean = false, State = unknown>
   extends SharingOptions, ObjectRules<By, State> {
   /**
-   * The methods whose calls are replicated to other nodes, each with the schema of its one argument. They have to be
-   * deterministic.
+   * The shared methods, each with the [schema](../../../../docs/reference/gossip.md#schemas) of its one argument. For a
+   * method without an argument, use `z.undefined()`. Methods must be
+   * [deterministic](../../../../docs/extensions/classes/README.md#rules-for-methods), and may return a promise.
    */
   readonly methods: M & { readonly [K in Exclude<keyof M, keyof T>]: never };
 }

@@ -38,16 +38,17 @@ export type Calls<M> = {
  * @beta
  */
 export interface SnapshotOptions<State = unknown> {
-  /** Returns, as plain data, all of the object's state that its replicated methods read or change. */
-  save(): State;
   /**
-   * Gives the object the state that `save` returned. hearsay calls the option `reset` just before, so the object is in
-   * its initial state.
+   * Returns all shared state, as plain data, `Date`s, `Map`s and `Set`s. The order of keys, `undefined`, and objects
+   * that it refers to twice are preserved. A `Buffer`, an instance of a class or an array with holes makes the snapshot
+   * fail.
    */
+  save(): State;
+  /** Gives that state to the object, right after `reset`. */
   load(state: State): void;
   /**
-   * The version of the app's snapshots. Change it when a method, a schema or the form of the state changes. The next
-   * start then ignores the stored snapshot, and replays all calls.
+   * Optional: a string or a number. Change it when a method, a schema or the form of the state changes. The next start
+   * then replays all calls.
    */
   readonly version?: string | number;
 }
@@ -59,33 +60,34 @@ export interface SnapshotOptions<State = unknown> {
  */
 export interface ObjectRules<By extends boolean = boolean, State = unknown> {
   /**
-   * Returns the object to its state before any call. With it, nodes that have the same calls have the same state: at
-   * each start, and when a call arrives that sorts before others, hearsay resets the object and replays the calls in
-   * order. Without it, calls are applied as they arrive. It needs `adopt` or `existing`.
+   * Returns the object to its state before any call. It runs at each start, and before each replay, as when a call
+   * arrives that sorts before others. With it, nodes that have the same calls have the same state. Without it, calls
+   * stay in the order of arrival until the next start. Needs `adopt` or `existing`.
    */
   readonly reset?: () => unknown;
   /**
-   * Lets hearsay store snapshots of the object's state, so that a start or a rollback replays only the calls after the
-   * latest snapshot. It needs the option `reset`.
+   * [`SnapshotOptions`](../../../../docs/extensions/classes/reference.md#snapshotoptions), which keep starts and
+   * replays short. Needs `reset`.
    */
   readonly snapshot?: SnapshotOptions<State>;
   /**
-   * Returns the calls that rebuild the data which the object had before it was wrapped. It runs at a device's first
-   * start of the app. The calls are stored before the first `reset`, and shared like any other. It needs `reset`.
+   * Returns the calls that rebuild the object's [earlier
+   * data](../../../../docs/extensions/classes/reference.md#earlier-data), as an iterable of `[method, argument]`. It
+   * runs at a device's first start of the app. Needs `reset`.
    */
   readonly adopt?: () => Iterable<readonly [method: string, data?: unknown]>;
-  /** In place of `adopt`: lets the first `reset` erase the data which the object had before it was wrapped. */
+  /** `'discard'`, in place of `adopt`, lets the first `reset` erase the earlier data. Needs `reset`. */
   readonly existing?: 'discard';
   /**
-   * `false` for an object with a database of its own: hearsay stores no calls, replays none, and has none for new
-   * subscribers. After a crash the object may get the last calls again.
-   * @defaultValue true
+   * `false` is for an object with its own database: hearsay replays no calls. Among friends, hearsay then keeps no log
+   * of calls, so a new subscriber gets no history. Excludes `reset`.
+   * @defaultValue `true`
    */
   readonly replay?: boolean;
   /**
-   * With `true`, each method gets the verified author of the call as its second argument. It cannot be combined with
-   * `pass`, which hides the author.
-   * @defaultValue false
+   * With `true`, each method gets the id of the calling device as its second argument, proven by a signature. In a
+   * group it is the id of the person. Excludes `pass`.
+   * @defaultValue `false`
    */
   readonly by?: By;
 }

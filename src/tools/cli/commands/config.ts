@@ -87,7 +87,11 @@ async function warnIfUnused(terminal: Terminal, dir: string, label: string): Pro
 function withOptions(command: Command): Command {
   return command
     .addOption(homeDirOption())
-    .option('-t, --topic <name>', "the agent's topic (default: the one that is running)")
+    .option(
+      /** That is the name of the app. It is required if several are running. */
+      '-t, --topic <name>',
+      "the agent's topic (default: the one that is running)",
+    )
     .option('--peer <id>', 'use the config of that node, which must have ours as an --admin', (text) => text.trim())
     .addOption(jsonOption());
 }

@@ -32,11 +32,11 @@ export function addStore(program: Command, terminal: Terminal): void {
     .command('seen')
     .description('move the list of messages that an agent has seen to another machine');
   const add = (name: string, description: string): Command =>
-    seen
-      .command(name)
-      .description(description)
-      .addOption(homeDirOption())
-      .requiredOption('-t, --topic <name>', "the agent's topic");
+    seen.command(name).description(description).addOption(homeDirOption()).requiredOption(
+      /** That is the name of the app. */
+      '-t, --topic <name>',
+      "the agent's topic",
+    );
   const damaged = ({ message }: Error): void => note(terminal, message, 'yellow');
   add('export', 'print the list as JSON, one id per line; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {

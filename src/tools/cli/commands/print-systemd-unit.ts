@@ -12,15 +12,27 @@ export function addService(program: Command, terminal: Terminal): void {
   const service = program
     .command('service')
     .description('print a systemd unit for a node that is always on, as a keeper and relay for your friends')
-    .option('-p, --port <port>', 'port to listen on', parseNumber, DEFAULT_PORT)
+    .option(
+      /** Below 1024, the unit gets `CAP_NET_BIND_SERVICE`. */
+      '-p, --port <port>',
+      'port to listen on',
+      parseNumber,
+      DEFAULT_PORT,
+    )
     .addOption(hostOption())
     .option('--name <name>', 'what friends call the node')
     .option('--user <user>', 'the system user that runs it', 'hearsay')
     .addOption(
-      new Option('--relay', 'run `hearsay relay` for a web app instead, with the options below').conflicts([
-        'hostAlias',
-        'name',
-      ]),
+      new Option(
+        /**
+         * Those are [the relay's options](../../../../docs/reference/relay.md#hearsay-relay), apart from `--dir`,
+         * `--json`, `--verbose` and `--replaces`. Its key and store are in `/var/lib/hearsay`, and it takes no host
+         * alias or name. With `--database`, the unit leaves out the URL, and reads `HEARSAY_DATABASE` and
+         * `HEARSAY_SEED` from `/etc/hearsay.env`.
+         */
+        '--relay',
+        'run `hearsay relay` for a web app instead, with the options below',
+      ).conflicts(['hostAlias', 'name']),
     );
   for (const option of relayOptions()) service.addOption(option);
   service.action(async (options: ServiceOptions & RelayOptions) => {

@@ -10,8 +10,17 @@ import { isColumnName, withoutHeader, type Edge } from './edge-list-header.ts';
 /** An undirected graph as adjacency lists: the indexes of each node's friends. @beta */
 export type FriendGraph = readonly (readonly number[])[];
 
-/** The kinds of generated graph. `overlay` has no pals, only the neighbours in a topic's overlay. @beta */
-export const GRAPH_NAMES = ['small-world', 'holme-kim', 'regular', 'overlay'] as const;
+/** The kinds of generated graph. @beta */
+export const GRAPH_NAMES = [
+  /** Friends of friends mostly know each other. */
+  'small-world',
+  /** Some people have many friends. */
+  'holme-kim',
+  /** A random graph in which everybody has equally many friends. */
+  'regular',
+  /** No friends, only the neighbours in a HyParView overlay. */
+  'overlay',
+] as const;
 /** A kind of generated friend graph: see docs/extensions/command/simulating.md#graphname. @beta */
 export type GraphName = (typeof GRAPH_NAMES)[number];
 

@@ -8,85 +8,88 @@ import { SimulatedNetwork } from '../simulated-network.ts';
 
 /** The options of all scenarios. Each scenario ignores those that it does not use. @beta */
 export interface ScenarioOptions {
-  /** The number of nodes at the start, not counting attackers, 2 to 1,000,000. */
+  /** all but `keepers` and `removal`: Honest nodes at the start, 2 to 1,000,000. @defaultValue `1000` */
   readonly nodes: number;
-  /** The random seed, 0 to 2^32 - 1. The same seed gives the same run. */
+  /** any: The random seed, 0 to 2^32 - 1. The same seed gives the same run. @defaultValue `1` */
   readonly seed: number;
-  /** The number of test messages from which a scenario computes its figures. */
+  /**
+   * all but `join-storm`, `partition`, `eclipse` and `sybils`: Messages to measure with, 1 to 1,000,000. `pass` rounds
+   * up so that every honest node writes equally many, and `keepers` and `removal` round up to whole groups.
+   * @defaultValue `100`
+   */
   readonly messages: number;
-  /** For the scenario `crash`: the shares of the nodes that crash at once. The scenario runs once for each share. */
+  /**
+   * `crash`: The shares of nodes that crash at once, one run for each. Two nodes must survive.
+   * @defaultValue `[0.1, 0.5, 0.8, 0.9, 0.95]`
+   */
   readonly shares: readonly number[];
   /**
-   * For the scenario `partition`: how long the network stays split, in minutes. For the scenario `sybils`: how many
-   * minutes to measure.
+   * `partition`, `sybils`: The minutes for which the halves are apart, or for which to observe, 1 to 100,000.
+   * @defaultValue `100`
    */
   readonly cycles: number;
-  /** For the scenarios `eclipse` and `sybils`: the number of attackers for each honest node, 0 to 10. */
+  /** `eclipse`, `sybils`: Attackers for each honest node, 0 to 10. @defaultValue `0.2` */
   readonly attackers: number;
-  /**
-   * For the scenario `eclipse`: how many nodes are attacked.
-   * @defaultValue all
-   */
+  /** `eclipse`: The number of nodes that they attack. @defaultValue all */
   readonly targets?: number | undefined;
   /**
-   * For the scenario `churn`: the share of the nodes that is replaced in each cycle (one HyParView shuffle interval).
+   * `churn`: The share of nodes that is replaced each minute, rounded to whole nodes. A minute is one shuffle interval
+   * of HyParView.
+   * @defaultValue `0.005`
    */
   readonly churn: number;
   /**
-   * For the scenario `absence`: the share of the nodes that are offline at any time. For the scenario `doors`, which
-   * simulates circuit relays: the share of the relays that leave.
+   * `absence`, `doors`: The share of nodes that are offline at any time, or of relays that leave.
+   * @defaultValue `0.2`
    */
   readonly away: number;
-  /** For the scenario `doors`, which simulates circuit relays: the share of the nodes that others can dial. */
+  /** `doors`: The share of nodes that others can dial. @defaultValue `0.2` */
   readonly dialable: number;
-  /** Lowest and highest latency of a link, one way, 1 to 60,000 ms. */
+  /** overlay scenarios: The lowest and the highest one-way latency of a link, 1 to 60,000. @defaultValue `[20, 100]` */
   readonly latencyMs: readonly [number, number];
-  /** The largest extra delay of a message, as a share of its link's latency, 0 to 1. */
+  /** overlay scenarios: The largest extra delay of a message, as a share of its link's latency. @defaultValue `0` */
   readonly jitter: number;
-  /** Share of messages that are lost, 0 to 1. */
+  /** overlay scenarios: The share of messages that are lost. @defaultValue `0` */
   readonly loss: number;
   /**
-   * For the scenarios `reach`, `pass`, `absence` and `doors`: the friend graph.
-   * @defaultValue `small-world`, and `overlay` for `pass`
+   * `reach`, `pass`, `absence`, `doors`: A `GraphName`, or a `FriendGraph`, which replaces `nodes`.
+   * @defaultValue `'small-world'`, for `pass` `'overlay'`
    */
   readonly graph?: GraphName | FriendGraph | undefined;
   /**
-   * For the scenarios `reach`, `pass`, `absence` and `doors`: the number of friends per node, which must be even. It is
-   * ignored if `graph` is `overlay` or a graph of your own.
+   * `reach`, `pass`, `absence`, `doors`: Friends of a node on average: an even number, from 2 and below `nodes`. The
+   * graph `'overlay'` and your own graph ignore it.
+   * @defaultValue `12`
    */
   readonly degree: number;
-  /**
-   * For the scenarios `reach`, `pass` and `absence`: whether to add the links of a HyParView overlay to the friend
-   * graph.
-   */
+  /** `reach`, `pass`, `absence`: Adds the links of an overlay to the graph. @defaultValue `false` */
   readonly overlay: boolean;
   /**
-   * For the scenarios `reach`, `pass`, `absence` and `doors`: `hops` in everybody's gossip config, 1 to 15.
-   * @defaultValue 5, 10 for `pass`, and 2 for `doors`
+   * `reach`, `pass`, `absence`, `doors`: Everybody's hop limit, 1 to 15. `pass` needs 2 or more, unless the option
+   * `pass` is `'off'`.
+   * @defaultValue 5, for `pass` 10, for `doors` 2
    */
   readonly hops?: number | undefined;
   /**
-   * For the scenario `reach`: the rule for forwarding. With `farthest`, a node forwards a rumor again if a later copy
-   * has more hops left, as hearsay does. With `reference`, it forwards only the first copy, as Urbit's `/lib/gossip`
-   * does.
+   * `reach`: `'farthest'` also forwards a later copy that has more hops left, as hearsay does. `'reference'` follows
+   * Urbit's library, which forwards only the first copy.
+   * @defaultValue `'farthest'`
    */
   readonly relay: 'farthest' | 'reference';
   /**
-   * For the scenario `pass`: the kind of proxy passing that all nodes use. With `coin` (`pass: true`), each node tosses
-   * a coin to either pass a rumor on or publish it. With `stem`, an author always passes it to a proxy. `off` turns
-   * proxy passing off, and `reference` follows the rules of Urbit's `/lib/gossip`.
+   * `pass`: Everybody's `pass`: `'stem'`, `'coin'` for `true`, `'off'` for `false`, or `'reference'` for the rules of
+   * Urbit's library. With `'coin'`, each node tosses a coin to either pass a rumor on or publish it. With `'stem'`, an
+   * author always passes it to a proxy.
+   * @defaultValue `'stem'`
    */
   readonly pass: 'coin' | 'stem' | 'off' | 'reference';
-  /** For the scenario `pass`: the share of the nodes that collude to identify the authors of rumors. */
+  /** `pass`: The share of nodes that spy: they collude to identify the authors of rumors. @defaultValue `0.1` */
   readonly spies: number;
-  /** For the scenario `pass`: the share of the nodes that drop every rumor that they get as a proxy. */
+  /** `pass`: The share of nodes that drop every rumor passed to them. @defaultValue `0.2` */
   readonly blackHoles: number;
-  /**
-   * For the scenario `pass`: how many messages the colluding nodes (spies) know to have the same author, whom they then
-   * try to identify. It is 1 to 1,000.
-   */
+  /** `pass`: Messages that the spies can link to one unknown author, 1 to 1,000. @defaultValue `10` */
   readonly linked: number;
-  /** Called now and then with the progress of the run. */
+  /** any: Called now and then with the progress of the run. @defaultValue does nothing */
   readonly progress: (text: string) => void;
 }
 
