@@ -1,4 +1,4 @@
-// Renews the files that are made from the public declarations in `src`, or compares them: npm run api [-- --check]
+// Renews the files that are made from `src` and the docs, or compares them: npm run api [-- --check]
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ const OF_DOCS = 'A declaration or a docstring in `src` has changed.';
 const MAKERS = [
   { maker: './api/tables.js', advice: OF_DOCS },
   { maker: './api/reference-page.js', advice: OF_DOCS },
+  { maker: './api/llms.js', advice: 'The README, or a page of the docs that llms.txt copies, has changed.' },
   {
     maker: './api/report.js',
     advice: 'The public API has changed. scripts/api/README.md says which changes are breaks.',

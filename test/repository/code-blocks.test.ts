@@ -21,7 +21,8 @@ import { compileErrors, folderInPackage } from '../support/compile.ts';
 import { readPages, type CodeBlock } from '../support/markdown.ts';
 import { ROOT } from '../support/sources.ts';
 
-const pages = readPages();
+// llms.txt has only copies of other pages' blocks.
+const pages = readPages().filter(({ path }) => path !== 'llms.txt');
 // The README's first program comes in parts, so front-page.test.ts joins and runs them.
 const blocks = pages
   .flatMap((page) => page.blocks)
@@ -128,32 +129,6 @@ function errorsIn(given: readonly CodeBlock[], options?: object, context: string
   }
 }
 
-/**
- * Uses all that llms.txt names: `group.send`, `createNode(…)`, `hearsay/yjs`. Its wrong lines
- * come first in their tables, and are left out.
- */
-function namesForAssistants(): string {
-  const { prose } = pages.find(({ path }) => path === 'llms.txt')!;
-  const right = prose.replace(/^\| wrong \| right \|[^]*?\n\n/gm, (table) => table.replace(/^\|[^|]*\|/gm, ''));
-  const spans = [...right.matchAll(/`([^`\n]+)`/g)].map(([, span = '']) => span);
-  const found = (pattern: RegExp): string[] => [
-    ...new Set(spans.flatMap((span) => [...span.matchAll(pattern)].map(([name]) => name))),
-  ];
-  const [members, functions, modules] = [
-    found(/\b(node|group|error)\.\w+\$?/g),
-    found(/(?<![.\w])[a-z]\w+(?=\()/g),
-    found(/^hearsay\/\w+$/g),
-  ];
-  expect([members.length > 10, functions.length > 4, modules.length > 2]).toEqual([true, true, true]);
-  return [
-    "import type { Group, HearsayError, HearsayNode } from 'hearsay';",
-    ...['hearsay', ...modules].map((name, i) => `import * as from${i} from '${name}';`),
-    'declare const [node, group, error]: [HearsayNode, Group, HearsayError];',
-    `const all = { ${['hearsay', ...modules].map((_, i) => `...from${i}`).join(', ')} };`,
-    ...[...members, ...functions.map((name) => `all.${name}`)].map((name) => `void ${name};`),
-  ].join('\n');
-}
-
 /** Runs an example in a directory. @returns its output */
 async function printed(code: string, name: string): Promise<string> {
   const { outputText } = ts.transpileModule(code, {
@@ -178,11 +153,10 @@ test('every block is closed, and has a language that this file checks', () => {
 });
 
 describe('the compiler', () => {
-  test('TypeScript compiles as strictly as the project, and all names in llms.txt exist', () => {
-    const names = { path: 'names in llms.txt', line: 0, language: 'ts', code: namesForAssistants() };
+  test('TypeScript compiles as strictly as the project', () => {
     const wrong = { path: 'wrong', line: 0, language: 'ts', code: 'export const twice = (x) => 2 * x;' };
     expect(blocksIn('ts').length).toBeGreaterThan(2);
-    expect(errorsIn([...blocksIn('ts'), names, wrong])).toEqual([expect.stringMatching(/^wrong:1: TS7006/)]);
+    expect(errorsIn([...blocksIn('ts'), wrong])).toEqual([expect.stringMatching(/^wrong:1: TS7006/)]);
   });
 
   test("the README's program compiles under `strict`, with all its parts", () => {
