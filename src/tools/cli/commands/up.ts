@@ -101,7 +101,22 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
       /** It skips empty lines. The first line waits up to 10 s for a subscriber. */
       '--stdin',
       'send each line of standard input, and stop when it ends',
-    )
+    );
+  addConfig(command);
+  addOffline(command);
+  addSecurity(command).option('-v, --verbose', 'log events to standard error').addOption(jsonOption());
+  for (const flags of ['--connect-to <address...>', '--make-connection <address...>'])
+    command.addOption(new Option(flags).hideHelp());
+  for (const flags of ['--message-interval <seconds>', '--message-period <seconds>'])
+    command.addOption(new Option(flags).argParser(parseNumber).hideHelp());
+  command.action(async (parsed: Parsed) => {
+    const { up } = await import('../up/up.ts');
+    if (!(await up(withoutAliases(parsed), terminal))) failed();
+  });
+}
+
+function addConfig(command: Command): void {
+  command
     .option(
       /**
        * This option, `--hear`, `--tell` and `--pass` set the [gossip
@@ -128,16 +143,6 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
       'whether other peers publish your messages for you, which hides their author: false, true or stem (default: false, or the saved value)',
       parsePass,
     );
-  addOffline(command);
-  addSecurity(command).option('-v, --verbose', 'log events to standard error').addOption(jsonOption());
-  for (const flags of ['--connect-to <address...>', '--make-connection <address...>'])
-    command.addOption(new Option(flags).hideHelp());
-  for (const flags of ['--message-interval <seconds>', '--message-period <seconds>'])
-    command.addOption(new Option(flags).argParser(parseNumber).hideHelp());
-  command.action(async (parsed: Parsed) => {
-    const { up } = await import('../up/up.ts');
-    if (!(await up(withoutAliases(parsed), terminal))) failed();
-  });
 }
 
 function addOffline(command: Command): void {
