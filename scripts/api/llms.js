@@ -38,7 +38,8 @@ function sectionOf(page, title) {
 
 function copyOf([page, title]) {
   const [own] = sectionOf(page, title).split(/^### /m);
-  return `## ${title}\n\n${own.replace(/^Next: .*/m, '').trim()}`;
+  const source = `From [${read(page).split('\n')[0].slice('# '.length)}](${page}):`;
+  return `## ${title}\n\n${source}\n\n${own.replace(/^Next: .*/m, '').trim()}`;
 }
 
 /** The rows of a section's tables, and before or between them the pages that only its prose names. */
