@@ -12,7 +12,8 @@ export function installIfNeeded() {
   const names = Object.keys({ ...dependencies, ...devDependencies });
   if (names.every((name) => existsSync(`${root}node_modules/${name}/package.json`))) return;
   console.error('Installing the packages with `npm ci`. Only the first run needs this.');
-  const { status } = spawnSync('npm ci --include=dev', { cwd: root, shell: true, stdio: 'inherit' });
+  // npm warns of the install scripts of locked packages, which is for the maintainers to judge.
+  const { status } = spawnSync('npm ci --include=dev --loglevel=error', { cwd: root, shell: true, stdio: 'inherit' });
   if (status === 0) return;
   console.error('`npm ci` did not finish. Its output above says why.');
   process.exit(status ?? 1);

@@ -17,7 +17,10 @@ export async function main(print: (line: string) => void, args = process.argv.sl
   const [port = '7730', relayPort = '7731'] = args;
   const flags = ['--json', '--host', '127.0.0.1', '--port', relayPort, '--dir', inCheckout('build/room-relay')];
   const relay = spawn(process.execPath, [inCheckout('dist/cli/bin.js'), 'relay', ...flags]);
-  relay.stderr.pipe(process.stderr);
+  createInterface(relay.stderr).on('line', (line) => {
+    // The first run's advice on keeping the key is for a relay in production.
+    if (!line.includes('"reason":"new-key"')) console.error(line);
+  });
   const ended = once(relay, 'close');
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => relay.kill());
   const server = createServer();

@@ -112,6 +112,7 @@ async function screenshot(tab: Tab, name: string): Promise<void> {
     await shows(ann, '.people li', 'You', 'Bob');
     await shows(bob, '.lines p', 'long ago', 'anybody?');
     await shows(ann, '[data-state=waiting] p');
+    expect(example.errors).toBe('');
   });
 
   test('two windows list the same people, and share their name and their lines', async () => {
