@@ -7,18 +7,26 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { buildRelease } from './build-release.ts';
 import { packFixture } from './fixture.ts';
-import { lending, page, sharedKeys, stash } from './pages.ts';
+import { lending, page, sharedKeys, stash, stashedTrust } from './pages.ts';
 import { keptFiles, relay, relayOnPostgres } from './relays.ts';
 import { releaseNamed, type Release } from './releases.ts';
 import { hasScene, type Scene, type Stage } from './scene.ts';
 import { backlog } from './scenes/backlog.ts';
-import { deviceOfSecond, devices, forkedEdit, restoredOffline } from './scenes/devices.ts';
+import { deviceOfSecond, devices, forkedEdit, movedItem, restoredOffline } from './scenes/devices.ts';
 import { friends } from './scenes/friends.ts';
 import { groups, groupsOfV2 } from './scenes/groups.ts';
 import { joins, movedGroup, personalLink } from './scenes/joins.ts';
 import { keeper, keeperOfRotatedV1, keeperOfV1, monthlyKey, rotation, unredacted } from './scenes/keeper.ts';
 import { manyApps } from './scenes/many-apps.ts';
-import { callsOfThird, entriesAtSecond, longLogs, objects, skippedText } from './scenes/objects.ts';
+import {
+  callsOfThird,
+  countedIds,
+  entriesAtSecond,
+  longLogs,
+  objects,
+  skippedText,
+  undoneCall,
+} from './scenes/objects.ts';
 import {
   discreetItem,
   outbox,
@@ -29,10 +37,13 @@ import {
   withoutItems,
 } from './scenes/outbox.ts';
 import { unerasedV1, unfinishedCopies, upgrades } from './scenes/upgrades.ts';
+import { room, waiting } from './scenes/waiting.ts';
 
 const SCENES: readonly Scene[] = [
   friends,
   backlog,
+  waiting,
+  room,
   groups,
   groupsOfV2,
   keeper,
@@ -52,11 +63,14 @@ const SCENES: readonly Scene[] = [
   deviceOfSecond,
   forkedEdit,
   restoredOffline,
+  movedItem,
   objects,
   longLogs,
   callsOfThird,
   entriesAtSecond,
   skippedText,
+  countedIds,
+  undoneCall,
   outbox,
   renewedItem,
   refusedFriend,
@@ -69,6 +83,7 @@ const SCENES: readonly Scene[] = [
   keptFiles,
   page,
   stash,
+  stashedTrust,
   sharedKeys,
   lending,
 ];

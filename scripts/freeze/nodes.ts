@@ -8,7 +8,7 @@ import type { Modules } from './build-release.ts';
 export type Library = Modules['index'];
 
 const ignore = (): void => undefined;
-const SILENT: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+export const SILENT: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 /** Each has the directory `<folder>/<host>` and the address `memory://<host>`, so saved addresses and links stay valid. */
 export class Nodes {

@@ -65,6 +65,15 @@ export const TABS_PAGE = `
   globalThis.saved = async () => void (await Promise.all(apps.map((app) => app.saved())));
   globalThis.view = async () => ({ store: state, list: list.items });`;
 
+/** Blocks under `tabNode`. `add` blocks the id that repeats its text. */
+export const TRUST_PAGE = `
+  import { tabNode } from 'hearsay';
+  let tab;
+  globalThis.start = async () => void (tab = tabNode({ dir: 'ann', name: 'Ann' }));
+  globalThis.add = (text) => tab.pals.block(text.repeat(64));
+  globalThis.saved = () => tab.use(() => undefined);
+  globalThis.view = () => tab.use(({ pals }) => pals.blocked().map((id) => id[0]).toSorted());`;
+
 /** Shared keys, which start as under the classic script. Each step of `migrations` adds a star to each cost. */
 export const SHARE_PAGE = `
   import { PageStart } from './src/integrations/share/page/page-start.ts';

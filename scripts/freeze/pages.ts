@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { findChromium, openBrowser, type Tab } from '../../test/browser/chromium.ts';
 import { serve } from '../../test/browser/web-server.ts';
-import { NODE_PAGE, OFFLINE, SHARE_PAGE, TABS_PAGE, type PageGlobals } from './pages-programs.ts';
+import { NODE_PAGE, OFFLINE, SHARE_PAGE, TABS_PAGE, TRUST_PAGE, type PageGlobals } from './pages-programs.ts';
 import { readStorage, STORAGE } from './pages-storage.ts';
 import { sourcesOf } from './relays-build.ts';
 import type { Scene, Stage } from './scene.ts';
@@ -90,6 +90,20 @@ export const stash: Scene = {
         await tab.run((given) => (void start(), add(given)), text);
       }
       return texts;
+    }),
+};
+
+/** The node has blocked `a`. A page has called `tab.pals.block` for `b`, and was closed before its node had started. */
+export const stashedTrust: Scene = {
+  name: 'page-trust',
+  isFor: ({ minor }) => minor >= 13,
+  write: (stage) =>
+    inPage(stage, TRUST_PAGE, async (tab): Promise<readonly string[]> => {
+      await tab.run(() => start().then(() => add('a')));
+      await tab.reload();
+      await tab.load(NO_DATABASE);
+      await tab.run(() => start().then(() => void add('b')));
+      return ['a', 'b'];
     }),
 };
 

@@ -151,6 +151,8 @@ async function writeOutboxes(nodes: Nodes, library: RelayLibrary, minor: number)
   const come = (host: string): Promise<Phone> => startPhone(nodes, host, minor >= 8);
   const [ann, joe, cat] = [await come('ann'), await come('joe'), await come('cat')];
   for (const friend of [ann, cat]) await befriend(joe.node, friend.node);
+  // Up to 0.12, the group's invite has made them friends.
+  if (minor >= 13) await befriend(ann.node, cat.node);
   // They exchange the secrets of their outboxes.
   await settle();
   await settle();

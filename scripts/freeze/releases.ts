@@ -23,6 +23,7 @@ export const RELEASES: readonly Release[] = [
   { name: '0.10', commit: '22f16ed2', minor: 10 },
   { name: '0.11', commit: 'c6d27ca7', minor: 11 },
   { name: '0.12', commit: 'b9b302a74', minor: 12 },
+  { name: '0.13', commit: '5a78c305e', minor: 13 },
 ];
 
 /** The commits at which data formats began. Format 6 began with a draft of group protocol v3, so 0.3 stands for it. */

@@ -1,12 +1,13 @@
 /** The linked devices and the backups of each release. */
 import { describe, expect, test } from '@jest/globals';
-import { runLines } from '../../scripts/freeze/apps.ts';
+import { runLines, runOffers } from '../../scripts/freeze/apps.ts';
 import { readBackup } from '../../scripts/freeze/backups.ts';
 import { RELAY, type Nodes } from '../../scripts/freeze/nodes.ts';
 import {
   deviceOfSecond,
   devices,
   DRAFT,
+  movedItem,
   runApps,
   withoutHostname,
   type FrozenDevices,
@@ -151,3 +152,17 @@ test("a device that 0.9 has restored drops a friend whom the backup's maker has 
   await expectSoon(() => [pals.targets().includes(mal), pals.targets('family')], [false, [bob]]);
   await expectSoon(() => warnings.some(({ reason }) => String(reason).includes('later changes of trust')), true);
 });
+
+test.each(releasesOf(movedItem))(
+  'an item that $name has moved to a new key is edited at its new address',
+  async ({ name }) => {
+    const { nodes, expected: address } = openFixture<string>(name, 'moved-item');
+    const hers = await runOffers(nodes.library, await nodes.start('ann'));
+    const his = await runOffers(nodes.library, await nodes.start('bob'));
+    const both = () =>
+      [hers, his].flatMap((app) => app.items('offer').map((item) => `${item.address} ${item.data.what}`));
+    expect(both()).toEqual([`${address} a drill`, `${address} a drill`]);
+    await hers.publish('offer', { id: 'drill', what: 'with bits' });
+    await expectSoon(both, [`${address} with bits`, `${address} with bits`]);
+  },
+);

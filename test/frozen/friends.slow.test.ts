@@ -1,4 +1,6 @@
 /** The friends, apps, invites and waiting messages that each release has stored. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { count, firstValueFrom } from 'rxjs';
 import { runFeed, runLines } from '../../scripts/freeze/apps.ts';
@@ -12,6 +14,7 @@ import {
   viewOfFriend,
   type FrozenFriends,
 } from '../../scripts/freeze/scenes/friends.ts';
+import { SILENT } from '../../scripts/freeze/nodes.ts';
 import { APPS } from '../../scripts/freeze/scenes/many-apps.ts';
 import { next } from '../support/nodes.ts';
 import { expectSoon, openFixture, releasesOf } from './open-fixture.ts';
@@ -78,6 +81,16 @@ describe.each(releasesOf(friends))('friends of $name', ({ name, minor }) => {
       await nodes.start('fay');
       const { pals } = await nodes.start('bob');
       await expectSoon(() => [pals.mutuals().some((id) => id === expected.fay), pals.waiting()], [true, []]);
+    });
+
+  if (minor >= 13)
+    test.each(['ann', 'ann-killed'])('%s has her block and her config from db.trust, if db is gone', async (host) => {
+      const { nodes, expected } = openFixture<FrozenFriends>(name, 'friends');
+      rmSync(join(nodes.folder, host, 'db'), { recursive: true });
+      // The fixture's logger would fail the test for the report of this damage.
+      const view = await viewOfFriend(await startFriend(nodes, host, { logger: SILENT }), minor);
+      const { blocked, configs } = expected.views.ann as Record<string, unknown>;
+      expect(view).toMatchObject({ blocked, configs, lines: [] });
     });
 });
 

@@ -6,12 +6,18 @@ import type { Nodes } from '../../scripts/freeze/nodes.ts';
 import {
   addToAll,
   CATS_ITEMS,
+  countedIds,
+  LARGE,
   LONG,
   longLogs,
   MIGRATIONS,
   objects,
   runShared,
+  runSum,
+  runTodos,
+  undoneCall,
   type FrozenObjects,
+  type Todo,
 } from '../../scripts/freeze/scenes/objects.ts';
 import { linesOf, numbered } from '../../scripts/freeze/views.ts';
 import { expectSoon, openFixture, releasesOf, stored } from './open-fixture.ts';
@@ -113,3 +119,27 @@ test('an object gets the calls that 0.2 has stored in a group, and the chat does
   const list = await runList(nodes.library, bob, 'list', trip);
   expect([list.all(), linesOf(trip)]).toEqual([['tent', 'stove'], ['Ann: packed']]);
 });
+
+test.each(releasesOf(countedIds))(
+  'a store of $name shows the same aliases, and an edit finds its record',
+  async ({ name }) => {
+    const { nodes, expected } = openFixture<Record<'ann' | 'bob', readonly Todo[]>>(name, 'counted-ids');
+    const ann = await runTodos(nodes.library, await nodes.start('ann'));
+    const bob = await runTodos(nodes.library, await nodes.start('bob'));
+    expect({ ann: ann.all(), bob: bob.all() }).toEqual(expected);
+    expect([ann, bob].map(({ all }) => all().find(({ id }) => id === 1)?.text)).toEqual(['tent', 'stove']);
+
+    await bob.set(bob.all().filter(({ id }) => id !== 1));
+    await expectSoon(ann.all, [{ id: 1, text: 'tent' }]);
+  },
+);
+
+test.each(releasesOf(undoneCall))(
+  'a class starts from the checkpoint of $name that lacks a failed call',
+  async ({ name }) => {
+    const { nodes } = openFixture(name, 'undone-call');
+    const { state } = await runSum(nodes.library, await nodes.start('ann'));
+    expect(state.sum).toBe(LARGE + LONG);
+    expect(state.applied).toBeLessThan(LONG / 2);
+  },
+);

@@ -1,13 +1,20 @@
 /** What pages of each release have stored in a browser. scripts/freeze/pages.ts says what that is. */
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { build } from 'esbuild';
-import { NODE_PAGE, OFFLINE, SHARE_PAGE, TABS_PAGE, type PageGlobals } from '../../scripts/freeze/pages-programs.ts';
-import { page, sharedKeys, stash, type FrozenShare } from '../../scripts/freeze/pages.ts';
+import {
+  NODE_PAGE,
+  OFFLINE,
+  SHARE_PAGE,
+  TABS_PAGE,
+  TRUST_PAGE,
+  type PageGlobals,
+} from '../../scripts/freeze/pages-programs.ts';
+import { page, sharedKeys, stash, stashedTrust, type FrozenShare } from '../../scripts/freeze/pages.ts';
 import { ROOT } from '../../scripts/freeze/build-release.ts';
 import type { Scene } from '../../scripts/freeze/scene.ts';
 import { findChromium, openBrowser } from '../browser/chromium.ts';
 import { serve } from '../browser/web-server.ts';
-import { releasesOf } from './open-fixture.ts';
+import { expectSoon, releasesOf } from './open-fixture.ts';
 import { thaw } from './pages-site.ts';
 
 declare const start: PageGlobals['start'];
@@ -84,6 +91,22 @@ async function open<Expected>(release: string, { name }: Scene, source: string) 
       await reload();
       expect(await tab.run(() => start().then(saved).then(view))).toEqual(viewOf([...expected, 'new']));
       expect(await stashed()).toEqual([]);
+      await tab.close();
+    },
+  );
+
+  test.each(releasesOf(stashedTrust))(
+    'makes the block that a page of $name has stashed, and keeps it',
+    async ({ name }) => {
+      const { tab, expected, reload } = await open<readonly string[]>(name, stashedTrust, TRUST_PAGE);
+      const stashed = () =>
+        tab.run(() => Object.keys(localStorage).filter((key) => key.startsWith('hearsay-unsaved/')));
+      expect(await stashed()).toHaveLength(1);
+      await tab.run(() => start().then(saved));
+      // The stashed call starts before a `use`, which does not wait for its end.
+      await expectSoon(async () => [await stashed(), await tab.run(() => view())], [[], expected]);
+      await reload();
+      expect(await tab.run(() => start().then(view))).toEqual(expected);
       await tab.close();
     },
   );

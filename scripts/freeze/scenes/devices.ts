@@ -6,7 +6,7 @@ import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { HearsayNode, PeerId } from '../../../src/index.ts';
-import { runLines, runList } from '../apps.ts';
+import { runLines, runList, runOffers } from '../apps.ts';
 import { readBackup, saveBackup } from '../backups.ts';
 import { befriend, Nodes, RELAY, settle, until, withoutKeeper, type Library } from '../nodes.ts';
 import type { Scene } from '../scene.ts';
@@ -169,5 +169,34 @@ export const restoredOffline: Scene = {
     await nodes.start('ann-restored', { keepers, outbox: true, backup: readBackup(folder, 'ann') });
     await nodes.stopAll();
     return { keepers, friends: [bob.id, mal.id] };
+  },
+};
+
+/** Ann has revoked her stolen phone, which has moved her offer `drill` to a new key. Bob has it at the new address. */
+export const movedItem: Scene = {
+  name: 'moved-item',
+  isFor: ({ minor }) => minor >= 13,
+  async write({ release: { minor }, folder, load }): Promise<string> {
+    const nodes = new Nodes(await load('index'), folder, withoutKeeper(minor));
+    const [ann, bob] = [await nodes.start('ann'), await nodes.start('bob')];
+    const [hers, his] = [await runOffers(nodes.library, ann), await runOffers(nodes.library, bob)];
+    const addresses = (): string =>
+      his
+        .items('offer')
+        .map(({ address }) => address)
+        .join();
+    await befriend(ann, bob);
+    const phone = await linked(nodes, 'ann-phone', ann);
+    await hers.publish('offer', { id: 'drill', what: 'a drill' });
+    await until(() => addresses() !== '');
+    const former = addresses();
+    await nodes.stop('ann-phone');
+    await ann.me.remove(phone.id, { revoke: true });
+    await until(() => addresses() !== former && his.items('offer').length === 1);
+    await settle();
+    const address = addresses();
+    await nodes.stopAll();
+    rmSync(join(folder, 'ann-phone'), { recursive: true });
+    return address;
   },
 };

@@ -32,8 +32,8 @@ export interface Friend {
   readonly family: Lines;
 }
 
-export async function startFriend(nodes: Nodes, host: string): Promise<Friend> {
-  const node = await nodes.start(host, host === 'ann-killed' ? { name: 'Ann' } : {});
+export async function startFriend(nodes: Nodes, host: string, options: NodeOptions = {}): Promise<Friend> {
+  const node = await nodes.start(host, { ...(host === 'ann-killed' && { name: 'Ann' }), ...options });
   return { node, lines: await runLines(nodes.library, node), family: await runLines(nodes.library, node, 'family') };
 }
 

@@ -192,3 +192,81 @@ export const entriesAtSecond: Scene = {
     return {};
   },
 };
+
+export interface Todo {
+  readonly id: number;
+  readonly text: string;
+}
+
+/** A store whose `cards` are records with ids from a counter. */
+export async function runTodos(library: Library, node: HearsayNode) {
+  const board = await runBoard(library, node, 'todos', { intervalMs: 0 });
+  return {
+    all: () => board.now().cards as unknown as readonly Todo[],
+    set: (todos: readonly Todo[]) => board.edit({ cards: todos as unknown as string[] }),
+  };
+}
+
+/** Ann and Bob each gave a record the id 1 before they met. So each shows the other's under an alias. */
+export const countedIds: Scene = {
+  name: 'counted-ids',
+  isFor: ({ minor }) => minor >= 13,
+  async write({ folder, load }): Promise<Record<'ann' | 'bob', readonly Todo[]>> {
+    const nodes = new Nodes(await load('index'), folder);
+    const [ann, bob] = [await nodes.start('ann'), await nodes.start('bob')];
+    const [hers, his] = [await runTodos(nodes.library, ann), await runTodos(nodes.library, bob)];
+    await hers.set([{ id: 1, text: 'tent' }]);
+    await his.set([{ id: 1, text: 'stove' }]);
+    await befriend(ann, bob);
+    await until(() => hers.all().length === 2 && his.all().length === 2);
+    await settle();
+    const views = { ann: hers.all(), bob: his.all() };
+    await nodes.stopAll();
+    return views;
+  },
+};
+
+/** Fits into a sum only once. */
+export const LARGE = 5_000;
+
+/** A class whose `add` throws after it has made the sum too large. `applied` counts the calls since the start. */
+export async function runSum({ withGossip }: Library, node: HearsayNode) {
+  const state = { sum: 0, applied: 0 };
+  const add = (amount: number): void => {
+    state.sum += amount;
+    state.applied += 1;
+    if (state.sum >= 2 * LARGE) throw new RangeError('The sum is too large.');
+  };
+  const snapshot = { save: () => state.sum, load: (sum: number) => void (state.sum = sum) };
+  const options = { methods: { add: Number }, reset: () => (state.sum = 0), adopt: () => [], snapshot, hops: 1 };
+  return { state, app: await node.run('sum', withGossip({ add }, options)) };
+}
+
+/**
+ * Ann and Bob each added `LARGE` before they met, so the merge has undone one call. Ann has since added 1 `LONG` times,
+ * and has a checkpoint.
+ */
+export const undoneCall: Scene = {
+  name: 'undone-call',
+  isFor: ({ minor }) => minor >= 13,
+  async write({ folder, load }) {
+    const nodes = new Nodes(await load('index'), folder, SHORT_JOURNAL);
+    const [ann, bob] = [await nodes.start('ann'), await nodes.start('bob')];
+    const { app, state } = await runSum(nodes.library, ann);
+    await (await runSum(nodes.library, bob)).app.call.add(LARGE);
+    await app.call.add(LARGE);
+    await befriend(ann, bob);
+    await until(() => state.applied > 1);
+    await settle();
+    await nodes.stop('bob');
+    rmSync(join(folder, 'bob'), { recursive: true });
+    for (let at = 0; at < LONG; at += 80) await Promise.all(Array.from({ length: 80 }, () => app.call.add(1)));
+    await nodes.stopAll();
+    // A start loads a checkpoint only once its failed calls have failed at another start, too.
+    await runSum(nodes.library, await nodes.start('ann'));
+    await settle();
+    await nodes.stopAll();
+    await compact(folder, 'ann');
+    return {};
+  },
+};
