@@ -23,7 +23,18 @@ export interface LaterTrustPort extends RestorePort {
   trustChanged(): void;
 }
 
-/** An entry of the `detail` of `unrecovered`. */
+/**
+ * An entry of the `detail` of `unrecovered`. Each item has its further fields, and what the user had done after the
+ * backup.
+ *
+ * - `friend`: `peer`: added this friend
+ * - `label`: `peer`, `label`: given this label
+ * - `unblock`: `peer`: unblocked this device
+ * - `config`: `app`, `option`, `value`: set `hops`, `hear`, `tell` or `pass` of that app
+ * - `removal`: `peer`: removed this device of their own. Remove it again.
+ * - `dropped`, `unlabelled`: `peer`, and `label`: ended this friendship or label. The restore has applied that, and
+ *   names it only if you have further devices, on which you may have undone it.
+ */
 type Change =
   | SettingChange
   | { readonly change: 'friend' | 'dropped' | 'removal'; readonly peer: PeerId }
