@@ -1,4 +1,5 @@
 /** Structural comparison of two outputs of a schema. Class instances are compared by their observable state. */
+import { primitives } from '../base/crypto/index.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import { isPlain } from './payload-cbor-encoder.ts';
 
@@ -21,6 +22,7 @@ export function compareOutputs(one: unknown, other: unknown, before: unknown): C
     if (typeof a !== 'object' || a === null) return Object.is(a, c);
     if (typeof b !== 'object' || b === null || Array.isArray(a) !== Array.isArray(b)) return true;
     if (visited.get(a) === b || depth > MAX_DEPTH) return false;
+    if (isBytes(a) && isBytes(b) && primitives().isSame(a, b)) return false;
     visited.set(a, b);
     return membersDiffer(a, b, c, depth);
   };

@@ -1,5 +1,6 @@
 /** Compares a tree with a store's value. Each update does so, and twins and images spare it the unchanged nodes. */
-import { isShared, kindOf, membersOf, textOf } from '../layer/values.ts';
+import { primitives } from '../../../base/crypto/index.ts';
+import { isShared, kindOf, membersOf } from '../layer/values.ts';
 import { Image, membersIn, NO_IMAGE, type Columns } from './image.ts';
 import type { TreeNode } from './tree-node.ts';
 
@@ -15,8 +16,8 @@ export function isSame(node: TreeNode, value: unknown, isImmutable = false): boo
   if (kind === 'scalar') return Object.is(node.value, value) || isEqualScalar(node, value);
   if (node.twin === value && value !== undefined && (node.twinAt === 0 || node.twinAt === node.moment.now)) return true;
   if (kind !== kindOf(value)) return false;
-  if (kids === undefined)
-    return kind === 'date' ? Object.is(Number(node.value), Number(value)) : textOf(node.value) === textOf(value);
+  if (kind === 'bytes') return primitives().isSame(node.value as Uint8Array, value as Uint8Array);
+  if (kids === undefined) return Object.is(Number(node.value), Number(value));
   if (!hasSameKids(node, kids, value, isImmutable)) return false;
   const isFixed = isImmutable || (Object.isFrozen(value) && kids.every((kid) => !kid.kids || kid.twinAt === 0));
   if (node.twin !== value) node.image?.discard();
