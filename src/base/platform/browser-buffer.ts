@@ -1,4 +1,5 @@
 /** The subset of Node's Buffer that hearsay uses, for browsers. The package `buffer` is 25 KB when minified. */
+import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js';
 
 type Encoding = 'base64' | 'hex' | 'latin1' | 'utf16le' | 'utf8';
 
@@ -10,7 +11,7 @@ const MAX_ARGUMENTS = 4_096;
 class BrowserBuffer extends Uint8Array {
   override toString(encoding: Encoding = 'utf8'): string {
     if (encoding === 'utf8') return decoder.decode(this);
-    if (encoding === 'hex') return Array.from(this, (byte) => byte.toString(16).padStart(2, '0')).join('');
+    if (encoding === 'hex') return bytesToHex(this);
     if (encoding === 'utf16le') return textOf(new Uint16Array(Uint8Array.from(this).buffer, 0, this.length >> 1));
     return encoding === 'latin1' ? textOf(this) : btoa(textOf(this));
   }
@@ -68,7 +69,7 @@ function bytesOf(text: string, encoding: Encoding = 'utf8'): ArrayLike<number> {
   if (encoding === 'utf8') return encoder.encode(text);
   if (encoding === 'utf16le') return new Uint8Array(Uint16Array.from(unitsOf(text)).buffer);
   if (encoding === 'latin1') return Uint8Array.from(unitsOf(text));
-  if (encoding === 'hex') return text.match(/[0-9a-f]{2}/giy)?.map((pair) => parseInt(pair, 16)) ?? [];
+  if (encoding === 'hex') return hexToBytes(text.slice(0, text.search(/[^0-9a-f]|$/i) & ~1));
   const digits = text
     .split('=')[0]!
     .replaceAll('-', '+')
