@@ -200,8 +200,10 @@ class Diff {
   }
 
   /** A game board or a tuple: its length stays, and its cells are known by position. */
-  #isGrid(kids: readonly TreeNode[], items: readonly unknown[], { members, pairs }: Plan): boolean {
+  #isGrid(kids: readonly TreeNode[], items: readonly unknown[], { olds, members, pairs }: Plan): boolean {
     if (kids.length !== items.length || members.some(([, item]) => this.#namesNewField(item))) return false;
+    // The answer would change no pair, and costs a look at each item.
+    if (pairs.every((old, at) => old === olds[at])) return false;
     if (members.every(([, item]) => kindOf(item) === 'object') && kids.every(({ kind }) => kind === 'object'))
       return false;
     if (items.some((item) => typeof item !== 'string') && pairs.includes(undefined)) return true;

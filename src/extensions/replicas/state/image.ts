@@ -14,28 +14,31 @@ export interface Columns {
 type Members = readonly unknown[];
 
 export class Image {
-  #nodes: readonly object[];
+  /** The number of its nodes. */
+  length: number;
+  /** A node discards its image as it leaves its place. So these two show whether another has come between. */
+  #first: object | undefined;
+  #last: object | undefined;
   #columns: Columns;
   #members: Members;
   /** The moment at which the items were last found intact. */
   #checkedAt: number;
 
   constructor(nodes: readonly object[], columns: Columns, members: Members, now: number) {
-    this.#nodes = nodes;
+    this.length = nodes.length;
+    this.#first = nodes[0];
+    this.#last = nodes.at(-1);
     this.#columns = columns;
     this.#members = members;
     this.#checkedAt = now;
-  }
-
-  get length(): number {
-    return this.#nodes.length;
   }
 
   /** Whether its nodes stand from `at` on, and equal the items that stand `shift` places later. */
   proves(nodes: readonly object[], at: number, { keys, items }: Columns, shift: number, now: number): boolean {
     const own = this.#columns;
     const isInPlace =
-      standsAt(this.#nodes, nodes, at) &&
+      nodes[at] === this.#first &&
+      nodes[at + this.length - 1] === this.#last &&
       standsAt(own.items, items, at + shift) &&
       (keys === undefined || standsAt(own.keys ?? [], keys, at + shift));
     if (!isInPlace || (this.#checkedAt !== now && !isIntact(this.#members))) return false;
@@ -43,9 +46,10 @@ export class Image {
     return true;
   }
 
-  /** Call it when one of its nodes changes. It then proves nothing. */
+  /** Call it when one of its nodes changes or leaves its place. It then proves nothing. */
   discard(): void {
-    this.#nodes = [];
+    this.length = 0;
+    this.#first = this.#last = undefined;
     this.#columns = { items: [] };
     this.#members = [];
   }
@@ -85,7 +89,7 @@ function isIntact(members: Members): boolean {
       for (let index = 0; at < end; index += 1) if (!Object.is(value[index], members[at++])) return false;
     } else {
       for (const key in value)
-        if (at === end || !Object.is(key, members[at++]) || !Object.is(value[key], members[at++])) return false;
+        if (at === end || key !== members[at++] || !Object.is(value[key], members[at++])) return false;
       if (at !== end) return false;
     }
   }

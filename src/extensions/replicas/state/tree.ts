@@ -284,7 +284,10 @@ export class Tree {
 
   /** Keeps a tombstone small. Its branches stay, since a concurrent move may rescue an item from them. */
   #dropLeaves(node: TreeNode): void {
-    for (const kid of node.kids!) if (kid.kids === undefined) this.#register(kid.address, undefined);
+    for (const leaf of node.kids!.filter((kid) => kid.kids === undefined)) {
+      this.#register(leaf.address, undefined);
+      leaf.image?.discard();
+    }
     this.#assign(node, { kids: node.kids!.filter((kid) => kid.kids !== undefined) });
   }
 
@@ -354,7 +357,7 @@ export class Tree {
   #insert(node: TreeNode, parent: TreeNode, at: number): void {
     const kids = parent.kids!;
     kids.splice(at, 0, node);
-    this.#changed(parent, () => kids.splice(at, 1));
+    this.#changed(parent, () => kids.splice(at, 1).forEach(forgetTwins));
     if (isGone(node)) this.#assign(node, { parent, goneAfter: undefined, mayReturn: false });
   }
 
