@@ -1,7 +1,7 @@
 /** Structural comparison of two outputs of a schema. Class instances are compared by their observable state. */
 import { primitives } from '../base/crypto/index.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
-import { isPlain } from './payload-cbor-encoder.ts';
+import { isPlain, isRecord } from './payload-cbor-encoder.ts';
 
 /** `unknown`: no difference is observable, but the outputs contain functions or opaque objects. */
 export type Comparison = 'same' | 'different' | 'unknown';
@@ -40,10 +40,6 @@ export function compareOutputs(one: unknown, other: unknown, before: unknown): C
     return [...keys].some((key) => differs(x.get(key), y.get(key), z?.get(key), depth + 1));
   };
   return differs(one, other, before, 0) ? 'different' : isUnknown ? 'unknown' : 'same';
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && isPlain(value);
 }
 
 function own(record: Readonly<Record<string, unknown>>, key: string): unknown {

@@ -124,6 +124,10 @@ export function isPlain(value: object): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && isPlain(value);
+}
+
 /** Deep-copies data that {@link encodePayload} accepts. */
 export function copyData(data: unknown): unknown {
   if (typeof data !== 'object' || data === null) return data;

@@ -7,7 +7,7 @@ import { copyPlain } from '../../../marks/deep-copy.ts';
 import { compareOutputs } from '../../../marks/compare-outputs.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { MAX_DEPTH } from '../../../marks/payload-cbor-constants.ts';
-import { isPlain } from '../../../marks/payload-cbor-encoder.ts';
+import { isRecord } from '../../../marks/payload-cbor-encoder.ts';
 import { validate, type Schema } from '../../../marks/schema-validation.ts';
 import { eventEffect } from '../../../wrapper/effects/event-effects.ts';
 import type { CheckedObject } from './options.ts';
@@ -79,10 +79,6 @@ function yields(schema: Schema, input: unknown, output: unknown): boolean {
 
 function isSame(one: unknown, other: unknown): boolean {
   return compareOutputs(one, other, one) !== 'different';
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && isPlain(value);
 }
 
 function isSendable(data: unknown, encode: (data: unknown) => unknown): boolean {
