@@ -140,7 +140,7 @@ export async function invitation(tab: Tab): Promise<string> {
 
 /** Whether everybody can use the page as it is now, as far as a program can tell. */
 export async function expectAccessible(tab: Tab): Promise<void> {
-  await tab.load(AXE);
+  if (!(await tab.run(() => 'axe' in globalThis))) await tab.load(AXE);
   const found = await tab.run(async () => {
     const { violations } = await axe.run({
       runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'],
