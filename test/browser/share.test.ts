@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
+import { hasFurtherRows } from '../support/nightly.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import {
   agreed,
@@ -190,6 +191,8 @@ const has = (tab: Tab, id: string): Promise<void> =>
     expect(await phone.run(() => page.inGroup(({ people }) => people.map(({ me }) => me)))).toEqual([true]);
     await Promise.all([ann.close(), phone.close()]);
   });
+
+  if (!hasFurtherRows()) return;
 
   test('a link that waits for its sender gives way to the next one', async () => {
     const ann = await site.browser.open(site.url, 'Sender');

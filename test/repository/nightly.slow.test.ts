@@ -16,14 +16,6 @@ const { PHASES, testFilesIn } = (await load('tiers.js')) as {
 const { PARTS } = (await load('core-tests.js')) as { PARTS: Choices<'core' | 'rest' | 'nightly'> };
 const files = testFilesIn(ROOT);
 
-/** Groups, stores, classes, devices and the integrations, with their histories and their tests in a browser. */
-const MAY_DIVIDE = [
-  /^test\/(extensions\/(groups|in-group|replicas|devices)|integrations)\//,
-  /^test\/search\/groups\//,
-  /^test\/browser\/(pending-changes|start-afresh)/,
-  /^test\/repository\/nightly\./,
-];
-
 const { PART } = process.env;
 afterEach(() => {
   if (PART === undefined) delete process.env['PART'];
@@ -37,12 +29,12 @@ test('each file is in exactly one run of the steps `core`, `default`, `simulatio
   expect(files.filter((file) => runsOf(file) !== 1).map(({ path }) => path)).toEqual([]);
 });
 
-test('`nightly` takes rows only from the listed extensions, and none from the core or from `npm test`', () => {
-  const mayDivide = (file: TestFile): boolean =>
-    MAY_DIVIDE.some((pattern) => pattern.test(file.path)) && !PARTS.core(file) && !PHASES.default(file);
+test('`nightly` takes no rows from the core, from `npm test` or from the frozen data', () => {
+  const staysWhole = (file: TestFile): boolean =>
+    PARTS.core(file) || PHASES.default(file) || file.path.startsWith('test/frozen/');
   const divided = files.filter(PARTS.nightly);
   expect(divided.length).toBeGreaterThan(10);
-  expect(divided.filter((file) => !mayDivide(file)).map(({ path }) => path)).toEqual([]);
+  expect(divided.filter(staysWhole).map(({ path }) => path)).toEqual([]);
 });
 
 test.each([
