@@ -52,7 +52,7 @@ const counts = Object.entries(tiersOf(files.filter(({ path }) => !paths.includes
 console.log(`\nRelated to the change, but left out for lack of time:${listOf(leftOut)}`);
 console.log(`Chose ${paths.length} of ${files.length} test files.`);
 console.log(`Left out, by tier: ${counts.map(([tier, { length }]) => `${tier} ${length}`).join(', ')}.`);
-console.log('Also left to .ci/run: format and lint of unchanged files, the package, TypeDoc and the second Node.');
+console.log('Also left to .ci/run: format and lint of unchanged files, the package and TypeDoc.');
 if (failed.length > 0) {
   console.error(`FAILED: ${failed.join(' and ')}`);
   process.exitCode = 1;

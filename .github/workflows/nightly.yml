@@ -1,4 +1,4 @@
-# The further seeds and soaks that `.ci/run` omits. test/README.md has the rule.
+# The extensions' slow tests, which `.ci/run` omits. test/README.md has the rule.
 name: nightly
 
 on:
@@ -12,7 +12,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
         with:

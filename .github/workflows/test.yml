@@ -1,4 +1,4 @@
-# The static checks, and the README's commands on each system. `.ci/run` is the whole check.
+# The static checks, and the README's commands on each system. `.ci/run` and its step `nightly` are the whole check.
 name: test
 
 on:

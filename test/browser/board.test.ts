@@ -1,7 +1,6 @@
 /** examples/board, as a family uses it through a relay. `PICTURE=1` rewrites docs/pictures/board.webp. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { hasFurtherRows } from '../support/nightly.ts';
 import { end } from '../tools/cli/processes.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import {
@@ -156,8 +155,6 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     expect([...ann.complaints, ...bob.complaints]).toEqual([]);
     await Promise.all([ann.close(), bob.close()]);
   });
-
-  if (!hasFurtherRows()) return;
 
   test('typing survives a move, a row is taken back whole, and refused text waits until it is dismissed', async () => {
     const ann = await site.browser.open(site.url, 'Ann');

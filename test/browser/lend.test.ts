@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { DRAWINGS } from '../../examples/phones/drawings.ts';
-import { hasFurtherRows } from '../support/nightly.ts';
 import { expectAccessible } from '../tools/web/support.ts';
 import { pause, until } from '../support/until.ts';
 import { findChromium, type Tab } from './chromium.ts';
@@ -301,8 +300,6 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       await find(cat, '.notice', 'This is no longer on offer.');
     });
   });
-
-  if (!hasFurtherRows()) return;
 
   test('blocking a stranger hides their offers, and a broken link says so', async () => {
     await visit(cat, async () => {

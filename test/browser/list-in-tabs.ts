@@ -174,7 +174,4 @@ export const KINDS = [
   ['a class in a group', { form: 'inPlace', group: 'trip' }],
 ] as const;
 
-/** All kinds, in turn from the one at `first`. Files begin at different ones, so that their first rows have each. */
-export const kindsFrom = (first: number) => [...KINDS.slice(first), ...KINDS.slice(0, first)];
-
 export const suite = chromium === undefined ? describe.skip : describe;

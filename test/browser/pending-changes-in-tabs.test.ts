@@ -4,7 +4,6 @@
  */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
-import { firstOrFurther } from '../support/nightly.ts';
 import { pause, until } from '../support/until.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { add, openFamilySite, roles, says, underPeople } from './family-page.ts';
@@ -74,7 +73,7 @@ const FAILURE = /did not work|Try again/;
   });
   afterAll(() => site.close());
 
-  test.each(firstOrFurther(Object.entries(BUTTONS)))('%s, with a second tab', async (_, row) => {
+  test.each(Object.entries(BUTTONS))('%s, with a second tab', async (_, row) => {
     const { tab, second, before } = await tabsOf(row);
     await site.withoutRelay(async () => {
       await row.press(tab);

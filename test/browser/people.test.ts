@@ -1,7 +1,6 @@
 /** A family recovers from its mishaps with people and links, through the bar. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
-import { hasFurtherRows } from '../support/nightly.ts';
 import { layoutFaults } from './bar-layout.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import {
@@ -152,8 +151,6 @@ async function expectDead(link: string): Promise<void> {
     await mum.close();
     await expectDead(link);
   });
-
-  if (!hasFurtherRows()) return;
 
   test('a removal is not done while a full relay refuses the new key', async () => {
     const mum = await founder(site);

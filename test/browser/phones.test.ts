@@ -6,7 +6,6 @@ import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { builtFile, spawnModule, type Running } from '../support/child.ts';
-import { hasFurtherRows } from '../support/nightly.ts';
 import { findChromium, openBrowser, type Browser, type Screen, type Tab } from './chromium.ts';
 import { find, press, ROOT, serveFiles, withFonts } from './shared-page.ts';
 
@@ -137,8 +136,6 @@ test('the command refuses an argument that is no port', () => {
     expect(cat.output).not.toContain('I can borrow: keys');
     expect([ann.errors, bob.errors, cat.errors]).toEqual(['', '', '']);
   });
-
-  if (!hasFurtherRows()) return;
 
   test('a reload keeps the offers and the switches, and a question reaches Ann while the others are off', async () => {
     await tab.reload();

@@ -5,7 +5,6 @@ import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
-import { hasFurtherRows } from '../support/nightly.ts';
 import { newDir } from '../tools/cli/processes.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { agreed, enter, expectUsable, find, invite, openSite, press, ROOT, type Site } from './shared-page.ts';
@@ -160,8 +159,6 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     expect(await tab.run(() => JSON.stringify(localStorage))).not.toContain('milk');
     await tab.close();
   });
-
-  if (!hasFurtherRows()) return;
 
   test('without `refresh`, starter items are dropped, and a page that is behind deletes nothing', async () => {
     const starter =

@@ -1,7 +1,6 @@
 /** Signing out and leaving remove nothing for others, and erase no only copy unasked. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
-import { hasFurtherRows } from '../support/nightly.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import {
   add,
@@ -74,8 +73,6 @@ async function expectErased(tab: Tab): Promise<void> {
     expect([await ids(mum), await roles(mum)]).toEqual([['milk'], ['Dad: member', 'Mum: owner']]);
     await Promise.all([mum.close(), dad.close()]);
   });
-
-  if (!hasFurtherRows()) return;
 
   test('a wrong link names its person, and a child who took it gets to her own', async () => {
     const mum = await founder(site);

@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { Attachment } from '../../src/index.ts';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
-import { firstOrFurther, hasFurtherRows } from '../support/nightly.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { agreed, bundlePage, expectUsable, find, openSite, press, ROOT, type Site } from './shared-page.ts';
 
@@ -153,7 +152,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
     },
   ] as const;
 
-  test.each(firstOrFurther(WALLS))(
+  test.each(WALLS)(
     'a family that is never online together fills the $wall, starts afresh, and keeps its photos',
     async ({ wall, options, flag, subject, names }) => {
       const home = urlOf({ ...options, user: 'Ann' });
@@ -271,8 +270,6 @@ async function newLink(tab: Tab, label: string): Promise<string> {
     await expectUsable(bob, 'incomplete', NARROW);
     await bob.close();
   });
-
-  if (!hasFurtherRows()) return;
 
   test('two tabs that start afresh at once found one group, and both show it', async () => {
     const first = await site.browser.open(urlOf({ user: 'Ann' }));

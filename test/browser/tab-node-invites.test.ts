@@ -1,8 +1,7 @@
 /** Invites under `tabNode`, across tabs and reloads. */
 import { expect, test } from '@jest/globals';
 import type { TabApp, TabNode } from '../../src/index.ts';
-import { firstOrFurther } from '../support/nightly.ts';
-import { friend, itemsAt, kindsFrom, newDir, open, suite, write, type Setup } from './list-in-tabs.ts';
+import { friend, itemsAt, KINDS, newDir, open, suite, write, type Setup } from './list-in-tabs.ts';
 
 declare const tab: TabNode;
 declare const app: TabApp;
@@ -10,7 +9,7 @@ declare const events: string[];
 declare const start: (setup: Setup, keepsStore?: boolean) => void;
 declare const statusWhen: (holds: (status: TabApp['status']) => boolean) => Promise<TabApp['status']>;
 
-suite.each(firstOrFurther(kindsFrom(1)))('%s', (_title, kind) => {
+suite.each(KINDS)('%s', (_title, kind) => {
   const fresh = (): Setup => ({ ...kind, dir: newDir() });
 
   test('an invite opens in a second tab, and both show and change the state', async () => {

@@ -1,14 +1,13 @@
 /** The start and the close of an app under `tabNode`. */
 import { expect, test } from '@jest/globals';
 import type { Agent, TabApp, TabNode, createNode } from '../../src/index.ts';
-import { firstOrFurther } from '../support/nightly.ts';
 import { bundleInChunks, serve } from './web-server.ts';
 import {
   blank,
   browser,
   friend,
   itemsAt,
-  kindsFrom,
+  KINDS,
   newDir,
   open,
   PAGE,
@@ -26,7 +25,7 @@ declare const start: (setup: Setup, keepsStore?: boolean) => void;
 declare const load: () => Promise<void>;
 declare const add: (item: string) => void;
 
-suite.each(firstOrFurther(kindsFrom(2)))('%s', (_title, kind) => {
+suite.each(KINDS)('%s', (_title, kind) => {
   const fresh = (): Setup => ({ ...kind, dir: newDir() });
 
   test('a hot reload and a double mount keep the state, and the changes made around them', async () => {

@@ -1,8 +1,7 @@
 /** `tabNode` when the browser's storage is lost, full, blocked or wiped. */
 import { expect, test } from '@jest/globals';
 import type { TabApp } from '../../src/index.ts';
-import { firstOrFurther } from '../support/nightly.ts';
-import { blank, itemsAt, kindsFrom, newDir, open, suite, write, type Setup } from './list-in-tabs.ts';
+import { blank, itemsAt, KINDS, newDir, open, suite, write, type Setup } from './list-in-tabs.ts';
 
 declare const app: TabApp;
 declare const events: string[];
@@ -14,7 +13,7 @@ declare const stashed: () => string[];
 declare const add: (item: string) => void;
 declare const statusWhen: (holds: (status: TabApp['status']) => boolean) => Promise<TabApp['status']>;
 
-suite.each(firstOrFurther(kindsFrom(0)))('%s', (_title, kind) => {
+suite.each(KINDS)('%s', (_title, kind) => {
   const fresh = (): Setup => ({ ...kind, dir: newDir() });
 
   test('changes whose writes fail are saved in order once the database is back', async () => {

@@ -1,8 +1,7 @@
 /** `tabNode` keeps an unsaved change when its page closes, reloads or freezes. */
 import { expect, test } from '@jest/globals';
 import type { TabApp, TabNode } from '../../src/index.ts';
-import { firstOrFurther } from '../support/nightly.ts';
-import { blank, itemsAt, kindsFrom, newDir, open, reloadAfterEarly, suite, write, type Setup } from './list-in-tabs.ts';
+import { blank, itemsAt, KINDS, newDir, open, reloadAfterEarly, suite, write, type Setup } from './list-in-tabs.ts';
 
 interface PageGlobals {
   readonly dispatchEvent: (event: Event) => void;
@@ -19,7 +18,7 @@ declare const hide: () => void;
 declare const stashed: () => string[];
 declare const add: (item: string) => void;
 
-suite.each(firstOrFurther(kindsFrom(1)))('%s', (_title, kind) => {
+suite.each(KINDS)('%s', (_title, kind) => {
   const fresh = (): Setup => ({ ...kind, dir: newDir() });
 
   test('changes before the start survive reloads, and count once', async () => {

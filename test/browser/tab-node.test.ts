@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { HearsayNode, TabApp, TabNode, createNode } from '../../src/index.ts';
 import { firstOrFurther } from '../support/nightly.ts';
-import { blank, friend, itemsAt, kindsFrom, newDir, open, suite, write, type Setup } from './list-in-tabs.ts';
+import { blank, friend, itemsAt, KINDS, newDir, open, suite, write, type Setup } from './list-in-tabs.ts';
 
 declare const tab: TabNode;
 declare const app: TabApp;
@@ -30,7 +30,7 @@ suite('a store with a long history', () => {
   });
 });
 
-suite.each(firstOrFurther(kindsFrom(3)))('%s', (_title, kind) => {
+suite.each(firstOrFurther(KINDS))('%s', (_title, kind) => {
   const fresh = (): Setup => ({ ...kind, dir: newDir() });
 
   test('three tabs and a friend write at once, and each change counts once', async () => {

@@ -8,7 +8,6 @@ import type { SharedPage } from '../../src/integrations/share/index.ts';
 import { Family, type Storage } from '../extensions/groups/invites/personal/family.ts';
 import { notesAt, wrongBy } from '../extensions/groups/support/notes.ts';
 import '../support/cheap-scrypt.ts';
-import { firstOrFurther } from '../support/nightly.ts';
 import { pause, until } from '../support/until.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { add, founder, ids, join, linkFor, openFamilySite, roles, says, shows, underPeople } from './family-page.ts';
@@ -229,7 +228,7 @@ function freshStartWithoutRelay(site: Site): Promise<void> {
 }
 
 const chromium = await findChromium();
-const cells = firstOrFurther(Object.entries(TABLE)).flatMap(([call, row]) =>
+const cells = Object.entries(TABLE).flatMap(([call, row]) =>
   EVENTS.map((event, at) => ({ call, event, cell: row[at]! })),
 );
 

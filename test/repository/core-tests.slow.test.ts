@@ -15,8 +15,9 @@ function filesOf(script: string, choice: { readonly PART?: string } = {}): strin
     .map((path) => relative(ROOT, path).replaceAll(sep, '/'));
 }
 
-test("`npm run test:core:all` has the core's tests of all tiers, and `PART=rest` has each other file", () => {
-  const [core, rest] = [filesOf('test:core:all'), filesOf('test:all', { PART: 'rest' })];
+test("`npm run test:core:all` has the core's tests of all tiers, and the two other parts have each other file", () => {
+  const core = filesOf('test:core:all');
+  const rest = new Set(['rest', 'nightly'].flatMap((PART) => filesOf('test:all', { PART })));
   expect(core).toEqual(
     expect.arrayContaining([
       'test/node/trust.test.ts',

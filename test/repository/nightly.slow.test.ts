@@ -5,6 +5,7 @@ import { ROOT } from '../support/sources.ts';
 
 interface TestFile {
   readonly path: string;
+  readonly reached: readonly string[];
 }
 type Choices<Name extends string> = Readonly<Record<Name, (file: TestFile) => boolean>>;
 
@@ -22,19 +23,20 @@ afterEach(() => {
   else process.env['PART'] = PART;
 });
 
-test('each file is in exactly one run of the steps `core`, `default`, `simulations` and `real-time`', () => {
-  const phases = [PHASES.default, PHASES.simulations, PHASES['real-time']];
-  const runsOf = (file: TestFile): number =>
-    [PARTS.core, PARTS.rest].flatMap((part) => phases.filter((phase) => part(file) && phase(file))).length;
-  expect(files.filter((file) => runsOf(file) !== 1).map(({ path }) => path)).toEqual([]);
+test('each file is in one phase and one part, and a divided file also in `nightly`', () => {
+  const countOf = (choices: Choices<string>, file: TestFile): number =>
+    Object.values(choices).filter((has) => has(file)).length;
+  const partsOf = ({ reached }: TestFile): number => (reached.includes('test/support/nightly.ts') ? 2 : 1);
+  const misplaced = files.filter((file) => countOf(PHASES, file) !== 1 || countOf(PARTS, file) !== partsOf(file));
+  expect(misplaced.map(({ path }) => path)).toEqual([]);
 });
 
-test('`nightly` takes no rows from the core, from `npm test` or from the frozen data', () => {
+test('`nightly` takes nothing from the core, `npm test`, the frozen data or the tests beside the previous release', () => {
   const staysWhole = (file: TestFile): boolean =>
-    PARTS.core(file) || PHASES.default(file) || file.path.startsWith('test/frozen/');
-  const divided = files.filter(PARTS.nightly);
-  expect(divided.length).toBeGreaterThan(10);
-  expect(divided.filter(staysWhole).map(({ path }) => path)).toEqual([]);
+    PARTS.core(file) || PHASES.default(file) || /^test\/(frozen|previous-release)\//.test(file.path);
+  const nightly = files.filter(PARTS.nightly);
+  expect(nightly.length).toBeGreaterThan(10);
+  expect(nightly.filter(staysWhole).map(({ path }) => path)).toEqual([]);
 });
 
 test.each([

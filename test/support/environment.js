@@ -19,9 +19,6 @@ function createGlobal() {
     if (!(name in global) && !LEFT_OUT.includes(name)) global[name] = globalThis[name];
   // Node's own functions return bytes of the outer realm.
   Object.assign(global, { global, ArrayBuffer, Uint8Array });
-  // Before version 24, Node defines these only in the outer realm.
-  global.Symbol.dispose ??= Symbol.dispose;
-  global.Symbol.asyncDispose ??= Symbol.asyncDispose;
   global.Error.stackTraceLimit = 100;
   return global;
 }

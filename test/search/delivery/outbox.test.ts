@@ -1,6 +1,5 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { firstOrFurther } from '../../support/nightly.ts';
 import { drawOutbox } from './draw-outbox.ts';
 import { printed } from './history.ts';
 import { openSearch, runOrShrink, type SearchPool } from './search-pool.ts';
@@ -14,11 +13,11 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(firstOrFurther(SEEDS, 5))('history %i over outboxes keeps every promise', async (seed) => {
+test.each(SEEDS)('history %i over outboxes keeps every promise', async (seed) => {
   expect((await runOrShrink(pool, drawOutbox(seed))).violation).toBeUndefined();
 });
 
-test.each(firstOrFurther(Object.entries(OUTBOX_STORIES)))(
+test.each(Object.entries(OUTBOX_STORIES))(
   'every promise holds at each fault of a disk, also of the relay, if %s',
   async (_, story) => {
     const { diskCounts, duties } = await runOrShrink(pool, story);

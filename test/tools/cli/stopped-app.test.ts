@@ -8,7 +8,6 @@ import type { Command } from 'commander';
 import { shownGroupOf } from '../../../src/extensions/groups/api/group-internals.ts';
 import { createNode, type Group } from '../../../src/index.ts';
 import { program } from '../../../src/tools/cli/main.ts';
-import { firstOrFurther } from '../../support/nightly.ts';
 import { until } from '../../support/until.ts';
 import { buildPages } from '../web/support.ts';
 import { AppFamily, type Ended } from './app-family.ts';
@@ -139,7 +138,7 @@ test.each(Object.entries(OF_RUNNING))('`%s` fails while the node is stopped', as
   expect([code, errors.join()]).toEqual(exits(1, /No node is running/));
 });
 
-test.each(firstOrFurther(Object.entries(WRITERS), 3))('%s', async (_, row) => {
+test.each(Object.entries(WRITERS))('%s', async (_, row) => {
   const family = await AppFamily.start();
   await row(family);
   await family.expectNothingLost();

@@ -6,7 +6,6 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseInvite } from '../../../src/pals/invite-link.ts';
 import { findChromium, openBrowser, type Browser, type Tab } from '../../browser/chromium.ts';
-import { hasFurtherRows } from '../../support/nightly.ts';
 import { run } from '../cli/command.ts';
 import { builtFile, spawnFixture, spawnModule, type Running } from '../../support/child.ts';
 import {
@@ -267,8 +266,6 @@ const inBrowser = (): void => {
     await clicks(ann, 'Take it back');
     await sees(zoe, '.quiet', 'Ann is here. Say hello.');
   });
-
-  if (!hasFurtherRows()) return;
 
   test('the latest message stays in sight while the line below it grows', async () => {
     const ann = await open((await start('Ann')).url);
