@@ -17,10 +17,10 @@ const { PHASES, testFilesIn } = (await load('tiers.js')) as {
 const { PARTS } = (await load('core-tests.js')) as { PARTS: Choices<'core' | 'rest' | 'nightly'> };
 const files = testFilesIn(ROOT);
 
-const { PART } = process.env;
+const { ROWS } = process.env;
 afterEach(() => {
-  if (PART === undefined) delete process.env['PART'];
-  else process.env['PART'] = PART;
+  if (ROWS === undefined) delete process.env['ROWS'];
+  else process.env['ROWS'] = ROWS;
 });
 
 test('each file is in one phase and one part, and a divided file also in `nightly`', () => {
@@ -31,19 +31,21 @@ test('each file is in one phase and one part, and a divided file also in `nightl
   expect(misplaced.map(({ path }) => path)).toEqual([]);
 });
 
-test('`nightly` takes nothing from the core, `npm test`, the frozen data or the tests beside the previous release', () => {
-  const staysWhole = (file: TestFile): boolean =>
+test('of the core, `npm test`, the frozen data and the previous release, `nightly` takes only seeds of searches', () => {
+  const isGuarded = (file: TestFile): boolean =>
     PARTS.core(file) || PHASES.default(file) || /^test\/(frozen|previous-release)\//.test(file.path);
-  const nightly = files.filter(PARTS.nightly);
-  expect(nightly.length).toBeGreaterThan(10);
-  expect(nightly.filter(staysWhole).map(({ path }) => path)).toEqual([]);
+  const taken = files.filter(PARTS.nightly).filter(isGuarded);
+  expect(taken.map(({ path }) => path).sort()).toEqual([
+    'test/search/delivery/core.test.ts',
+    'test/search/reach/reach.test.ts',
+  ]);
 });
 
 test.each([
-  ['rest', [1, 2], false],
-  ['nightly', [3, 4, 5], true],
+  ['first', [1, 2], false],
+  ['further', [3, 4, 5], true],
   ['', [1, 2, 3, 4, 5], true],
-])('with PART=%s, a table that keeps two of five rows has %j', (part, rows, hasFurther) => {
-  process.env['PART'] = part;
+])('with ROWS=%s, a table that keeps two of five rows has %j', (choice, rows, hasFurther) => {
+  process.env['ROWS'] = choice;
   expect([firstOrFurther([1, 2, 3, 4, 5], 2), hasFurtherRows()]).toEqual([rows, hasFurther]);
 });

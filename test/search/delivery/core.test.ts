@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { firstOrFurther } from '../../support/nightly.ts';
 import { drawCore } from './draw-core.ts';
 import { printed } from './history.ts';
 import { openSearch, runOrShrink, type SearchPool } from './search-pool.ts';
@@ -13,10 +14,13 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(SEEDS)('history %i of the core keeps every promise, and prints no false alarm', async (seed) => {
-  const { violation, falseAlarms } = await runOrShrink(pool, drawCore(seed));
-  expect([violation, falseAlarms]).toEqual([undefined, []]);
-});
+test.each(firstOrFurther(SEEDS, 25))(
+  'history %i of the core keeps every promise, and prints no false alarm',
+  async (seed) => {
+    const { violation, falseAlarms } = await runOrShrink(pool, drawCore(seed));
+    expect([violation, falseAlarms]).toEqual([undefined, []]);
+  },
+);
 
 test('a call that is repeated after a failed write has the readers of its repetition', async () => {
   const steps = [{ do: 'farewell', by: 'Cat', change: 'tell', andBack: true, failWrite: 5 }] as const;

@@ -1,6 +1,5 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { firstOrFurther } from '../../support/nightly.ts';
 import { draw } from './draw.ts';
 import type { History } from './history.ts';
 import { PAST_FAULTS } from './past-faults.ts';
@@ -19,9 +18,7 @@ afterAll(() => pool.close());
 const expectToHold = (history: History): Promise<Result> => runOrShrink(pool, history);
 
 const summary = new Summary();
-test.each(firstOrFurther(SEEDS, 15))('history %i keeps every promise', async (seed) =>
-  summary.add(await expectToHold(draw(seed))),
-);
+test.each(SEEDS)('history %i keeps every promise', async (seed) => summary.add(await expectToHold(draw(seed))));
 
 test('in the plain ones of those histories, no known fault leaves a duty unmet while nobody is told', () => {
   expect(summary.plainFaults).toEqual([]);

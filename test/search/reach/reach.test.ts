@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { firstOrFurther } from '../../support/nightly.ts';
 import { draw, type HostPlan, type Step } from './plan.ts';
 import { openReach, type ReachPool } from './reach-pool.ts';
 import { arrive, MEMBER, planOf, RELAY, user, WRITTEN } from './written-plans.ts';
@@ -13,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => pool.close());
 
-test.each(SEEDS)('in network %i, whoever the manual connects gets a line', async (seed) => {
+test.each(firstOrFurther(SEEDS, 40))('in network %i, whoever the manual connects gets a line', async (seed) => {
   const { outcome } = await pool.run(draw(seed));
   expect(outcome).toBeDefined();
   expect(outcome?.violation).toBeUndefined();
