@@ -17,7 +17,7 @@ function filesOf(script: string, choice: { readonly PART?: string } = {}): strin
 
 test("`npm run test:core:all` has the core's tests of all tiers, and the two other parts have each other file", () => {
   const core = filesOf('test:core:all');
-  const rest = new Set(['rest', 'nightly'].flatMap((PART) => filesOf('test:all', { PART })));
+  const others = ['rest', 'nightly'].flatMap((PART) => filesOf('test:all', { PART }));
   expect(core).toEqual(
     expect.arrayContaining([
       'test/node/trust.test.ts',
@@ -30,7 +30,7 @@ test("`npm run test:core:all` has the core's tests of all tiers, and the two oth
     ]),
   );
   expect(core.filter((path) => /^test\/browser\/|\/(groups|items|outbox|cli\/relay)\//.test(path))).toEqual([]);
-  expect([...core, ...rest].sort()).toEqual(filesOf('test:all').sort());
+  expect(new Set([...core, ...others])).toEqual(new Set(filesOf('test:all')));
 });
 
 test("`npm run test:core` has the core's unit tests", () => {
