@@ -1,5 +1,6 @@
 /** y-websocket: a Y.Array of strings. Its server runs in the process of the first member, so its CPU counts. */
 import { once } from 'node:events';
+// 0.1.1 is its last release for Yjs 13. 0.1.5 mixes two prereleases of Yjs 14, and applies no update.
 import { setPersistence, setupWSConnection } from '@y/websocket-server/utils';
 import { WebSocket, WebSocketServer } from 'ws';
 import { LeveldbPersistence } from 'y-leveldb';
