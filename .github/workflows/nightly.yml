@@ -1,4 +1,4 @@
-# The extensions' slow tests, which `.ci/run` omits. test/README.md has the rule.
+# The slow tests and further seeds that `.ci/run` omits. test/README.md has the rule.
 name: nightly
 
 on:

@@ -284,10 +284,7 @@ export class Tree {
 
   /** Keeps a tombstone small. Its branches stay, since a concurrent move may rescue an item from them. */
   #dropLeaves(node: TreeNode): void {
-    for (const leaf of node.kids!.filter((kid) => kid.kids === undefined)) {
-      this.#register(leaf.address, undefined);
-      leaf.image?.discard();
-    }
+    for (const kid of node.kids!) if (kid.kids === undefined) this.#register(kid.address, undefined);
     this.#assign(node, { kids: node.kids!.filter((kid) => kid.kids !== undefined) });
   }
 

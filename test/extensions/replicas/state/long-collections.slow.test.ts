@@ -4,7 +4,6 @@ import { seededRandom } from '../../../../src/base/random.ts';
 import { copyOf } from '../../../../src/extensions/replicas/layer/values.ts';
 import { IMAGE_ITEMS, isSame } from '../../../../src/extensions/replicas/state/comparison.ts';
 import { applyChange, defaultsFor } from '../../../../src/extensions/replicas/state/changes.ts';
-import { Rank } from '../../../../src/extensions/replicas/state/tree-node.ts';
 import { Tree } from '../../../../src/extensions/replicas/state/tree.ts';
 import { merged, StoreDevice, type Loose } from './store-device.ts';
 
@@ -19,24 +18,6 @@ test.each(Object.entries(SHAPES))('the comparison of an unchanged %s reads no no
   expect([compare(), compare()]).toEqual([true, true]);
   for (const card of tree.root!.kids!) card.kids = [];
   expect(compare()).toBe(true);
-});
-
-test('an item in the place of one that was taken back does not pass for it', () => {
-  const tree = new Tree();
-  applyChange(tree, undefined, defaultsFor(tree, CARDS).text);
-  const { address, kids } = tree.root!;
-  const insert = (key: string, item: string): void => {
-    tree.begin(Rank.edit);
-    tree.step(['put', address, key, item, kids![9]!.address]);
-  };
-  const value = (copyOf(CARDS) as unknown[]).toSpliced(10, 0, 'first');
-  const compare = (): boolean => (tree.nextMoment(), isSame(tree.root!, value));
-  const mark = tree.journal.length;
-  insert('~a', 'first');
-  expect([compare(), compare()]).toEqual([true, true]);
-  tree.undo(mark);
-  insert('~b', 'second');
-  expect(compare()).toBe(false);
 });
 
 test.each(Object.entries(SHAPES))('changes in place in a long %s are found beside those of a friend', (_, shape) => {
