@@ -158,7 +158,7 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['backup', { by: 'Cat', file: 13 }],
     ['leave', { by: 'Cat', group: 'trip' }],
   ],
-  'full-keeper-confirms': [
+  'refused-file-kept': [
     ['add', { device: 'Ann' }],
     ['add', { device: 'Bob' }],
     ['add', { device: 'Kim', isKeeper: true }],
@@ -174,9 +174,7 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['sendPhoto', { by: 'Ann', group: 'trip', n: 15, kiB: 45 }],
     ['sendPhoto', { by: 'Ann', group: 'trip', n: 16, kiB: 45 }, 3000],
     ['sendPhoto', { by: 'Ann', group: 'trip', n: 19, kiB: 45 }],
-    ['sendPhoto', { by: 'Ann', group: 'trip', n: 21, kiB: 45 }, 3000],
-    ['sendPhoto', { by: 'Ann', group: 'trip', n: 33, kiB: 45 }],
-    ['sendPhoto', { by: 'Ann', group: 'trip', n: 34, kiB: 90 }, 300],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 21, kiB: 45 }],
     ['takeTurns', { n: 4500 }],
   ],
   'unread-by-position': [

@@ -231,13 +231,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ignored: ['calls-take-effect'],
     seed: 63,
   },
-  'full-keeper-confirms': {
-    fault: 'A full keeper confirms a file that it does not store',
+  'refused-file-kept': {
+    fault: 'A file that a full keeper has refused counts as kept',
     changes: [
       change(
-        'extensions/keepers/server/keeper-stores.ts',
-        "if (!this.#hasRoom(known, put)) return 'full';",
-        'if (!this.#hasRoom(known, put)) return { changes: [], updates: [] };',
+        'extensions/groups/attachments/keeper-files.ts',
+        "return refused === 'full' ? 'full' : 'not-taken';",
+        "return refused === 'full' ? 'kept' : 'not-taken';",
       ),
     ],
     checker: 'files-arrive',
