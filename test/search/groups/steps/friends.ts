@@ -176,6 +176,9 @@ export const FRIENDS = {
       const [node, tips, id] = [by.node!, by.tips?.app, world.model.gossip.lastId];
       await world.try(by, async () => {
         const { pals } = node;
+        // No step damages a disk, so there is never anything to confirm.
+        if (pals.isTrustLost()) world.model.broke('no-false-alarm', `${by.label} says that its trust is lost`);
+        await pals.confirmTrust();
         tips?.trace$.subscribe().unsubscribe();
         tips
           ?.watch('/')
