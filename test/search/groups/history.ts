@@ -250,6 +250,8 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
   const [apps, roles] = [pickerOf('apps', hasGroupApps), pickerOf('roles', hasRoles)];
   const [documents, waits] = [pickerOf('documents', hasDocuments), pickerOf('waits', isOfWebApp)];
   const followers = pickerOf('followers', hasRoles);
+  // A proposal seldom waits, so the weights alone would hardly ever meet one.
+  const lateFollow = (): Iterable<Step> => (followers?.oneIn(3) === true ? drawn('follow', followers) : []);
   if (apps !== undefined) yield* drawn('runInGroups', apps);
   yield* opening(picker, theme);
   yield* unseenRemoval(apps, true);
@@ -265,8 +267,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     if (documents?.oneIn(2) === true) yield* drawn(documents.pick(DOCUMENT_STEPS)!, documents);
     if (waits?.oneIn(10) === true) yield* drawn(waits.pick(WAITING_STEPS)!, waits);
     if (roles?.oneIn(10) === true) yield* changeOfRoles(roles, 8);
-    // A proposal seldom waits, so the weights alone would hardly ever meet one.
-    if (followers?.oneIn(3) === true) yield* drawn('follow', followers);
+    yield* lateFollow();
   }
   if (world.isApart || 'absence' in theme.favours || picker.oneIn(6)) yield* drawn('takeTurns');
   yield ['settle', { n: 100_000 }];
