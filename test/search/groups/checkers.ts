@@ -367,7 +367,10 @@ export const CHECKERS = {
   'clear-errors': { promise: 'A call fails only with a `HearsayError` that names no bug, and no invariant breaks' },
   'starts-again': { promise: 'A node starts after any crash' },
   'no-crash': { promise: 'No error goes uncaught, and no agent stops while its disk has room' },
-  'no-false-alarm': { promise: 'No honest member is accused of equivocation, or of sending bad data' },
+  'no-false-alarm': {
+    promise:
+      'No honest member is accused of equivocation or of sending bad data, and no node reports damage or lost trust',
+  },
 } as const satisfies Record<string, Checker>;
 
 /** The first thing that is wrong. */

@@ -168,7 +168,7 @@ export const FRIENDS = {
     },
   ),
 
-  /** Reads all that a page shows of a node. None of it may throw. */
+  /** Reads all that a page shows of a node, and confirms its trust needlessly. None of it may throw. */
   inspect: onDevice(
     1,
     (picker) => picker.onDevice(() => ({})),
